@@ -6,7 +6,7 @@ use crate::history::{History, Operation, Value};
 use crate::keys::{self, KeyResult};
 use crate::limits::Limits;
 use crate::transactions::Model;
-use crate::{ladder, register, ties, versioned};
+use crate::{convergence, ladder, register, ties, versioned};
 
 /// What a check takes for granted. One for all checkers: each looks at what concerns it.
 #[derive(Debug, Clone, Default)]
@@ -45,15 +45,25 @@ pub struct Checker {
     /// One line: what is promised, and what the check costs.
     pub about: &'static str,
     /// The functions that it knows; a history with any other is refused. Reads of a node's own
-    /// copy (`replica-read`) are always passed over.
+    /// copy (`replica-read`) are always accepted, and only `eventual` and `ladder` check them.
     pub functions: &'static [&'static str],
     pub scope: Scope,
 }
 
 impl Checker {
+    /// The variant for a history without its run. It includes what a run adds to this checker: the
+    /// compare-and-set mismatches, and for the ladder the final reads of the replicas.
+    pub fn standalone(&self) -> &Checker {
+        let variants = [&register::CAS_REGISTER_WITH_MISMATCHES, &ladder::STANDALONE_LADDER];
+        variants.into_iter().find(|variant| variant.name == self.name).unwrap_or(self)
+    }
+
     /// The checker that decides this history: [`versioned`] for a register whose operations have
-    /// versions, and otherwise this one.
+    /// versions, the comparison of the replicas for `eventual` if it has their final reads, and otherwise this one.
     pub fn for_history(&self, history: &History) -> &Checker {
+        if self.name == ladder::EVENTUAL.name && convergence::eventual::has_final_reads(history) {
+            return &convergence::eventual::EVENTUAL_REPLICAS;
+        }
         let is_register =
             [register::REGISTER.name, register::CAS_REGISTER.name].contains(&self.name);
         let has_versions = history.operations.first().is_some_and(versioned::is_request);

@@ -31,6 +31,10 @@ pub type List = thin_vec::ThinVec<Value>;
 /// It is a refusal by meaning, so the system counts as having answered.
 pub const MISMATCH: &str = "mismatch";
 
+/// The error text that a reader gives to a compare-and-set that failed without one. Only
+/// [`observe_failed_cas`](crate::checker::Options::observe_failed_cas) takes it for a [`MISMATCH`].
+pub const PRESUMED_MISMATCH: &str = "presumed mismatch";
+
 /// The error text of a replica-read at a node that holds no copy of the key (another shard's
 /// node). The node has no part in whether the key converged.
 pub const NOT_HELD: &str = "not held here";

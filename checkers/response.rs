@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::availability::Class;
-use crate::history::{Function, MISMATCH, NOT_HELD, Outcome};
+use crate::history::{Function, MISMATCH, NOT_HELD, Outcome, PRESUMED_MISMATCH};
 use crate::invariants::SQL_ERROR;
 
 /// How a node responded to an operation.
@@ -75,7 +75,7 @@ impl Response {
     /// The tag that an error begins with, and its class. Some tags are the whole error.
     pub fn tag(error: &str) -> Option<(&str, Response)> {
         match error {
-            MISMATCH => Some((error, Response::Mismatch)),
+            MISMATCH | PRESUMED_MISMATCH => Some((error, Response::Mismatch)),
             FROM_READ => Some((error, Response::FromRead)),
             NOT_HELD => Some((error, Response::NotHeld)),
             MISSING => Some((error, Response::DataError)),

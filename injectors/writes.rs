@@ -31,7 +31,7 @@ use crate::clock::notice::{Answer, Listener, receive, send};
 /// The first release with `SECCOMP_USER_NOTIF_FLAG_CONTINUE`.
 const OLDEST_KERNEL: [u32; 2] = [5, 5];
 const WRITABLE: u8 = (libc::O_WRONLY | libc::O_RDWR) as u8;
-/// The message for `sync` and `syncfs`. It differs from every path, because those are absolute.
+/// The first part of the message for `sync` and `syncfs`. It differs from every path, because those are absolute.
 const SYNC: &[u8] = b"sync";
 
 /// A path that is about to be written. Paths are absolute in the writer's mount namespace, and may contain
@@ -72,6 +72,7 @@ enum Signature {
     Create(PathArgument, Option<PathArgument>),
     Bind,
     Sync,
+    SyncFs,
 }
 
 const CALLS: &[(c_long, Signature)] = {
@@ -89,7 +90,7 @@ const CALLS: &[(c_long, Signature)] = {
         (libc::SYS_linkat, Create(At(3), Some(At(1)))),
         (libc::SYS_bind, Bind),
         (libc::SYS_sync, Signature::Sync),
-        (libc::SYS_syncfs, Signature::Sync),
+        (libc::SYS_syncfs, Signature::SyncFs),
         #[cfg(target_arch = "x86_64")]
         (libc::SYS_open, Open(Plain(0), 1)),
         #[cfg(target_arch = "x86_64")]
@@ -128,6 +129,18 @@ impl Tracer {
         report: impl Fn(Write<'_>) + Send + Sync + 'static,
         on_sync: impl Fn() + Send + Sync + 'static,
     ) -> io::Result<Tracer> {
+        Tracer::start_with_sync_paths(report, move |_| on_sync())
+    }
+
+    /// As [`start_with_syncs`](Tracer::start_with_syncs). `on_sync` gets the path of the descriptor of a `syncfs`.
+    /// The call waits for it, unless the process has a clock.
+    ///
+    /// # Errors
+    /// If a socket or thread cannot be created.
+    pub fn start_with_sync_paths(
+        report: impl Fn(Write<'_>) + Send + Sync + 'static,
+        on_sync: impl Fn(Option<&Path>) + Send + Sync + 'static,
+    ) -> io::Result<Tracer> {
         let (sender, receiver) =
             socketpair(AddressFamily::Unix, SockType::SeqPacket, None, SockFlag::SOCK_CLOEXEC)?;
         thread::Builder::new().spawn(move || serve(&receiver, &report, &on_sync))?;
@@ -146,14 +159,17 @@ impl Tracer {
     }
 }
 
-fn serve(socket: &OwnedFd, report: &(impl Fn(Write<'_>) + Sync), on_sync: &(impl Fn() + Sync)) {
+fn serve(
+    socket: &OwnedFd,
+    report: &(impl Fn(Write<'_>) + Sync),
+    on_sync: &(impl Fn(Option<&Path>) + Sync),
+) {
     let report = &|message: &[u8]| {
-        if message == SYNC {
-            return on_sync();
-        }
         let mut paths = message.split(|byte| *byte == 0).map(|it| Path::new(OsStr::from_bytes(it)));
-        if let Some(path) = paths.next() {
-            report(Write { path, source: paths.next() });
+        match paths.next() {
+            Some(first) if first.as_os_str().as_bytes() == SYNC => on_sync(paths.next()),
+            Some(path) => report(Write { path, source: paths.next() }),
+            None => {}
         }
     };
     thread::scope(|scope| {
@@ -214,8 +230,8 @@ pub(crate) fn is_traced(notice: &seccomp_notif) -> bool {
     signature(notice).is_some()
 }
 
-/// The paths of a [`Write`], separated by a zero byte, or [`SYNC`]. `None` if the call writes to no path, or
-/// the caller has exited.
+/// The paths of a [`Write`], or [`SYNC`] and the path of a `syncfs`, separated by a zero byte. `None` if the call
+/// writes to no path, or the caller has exited.
 pub(crate) fn message(notice: &seccomp_notif) -> Option<Vec<u8>> {
     let (process, arguments) = (PathBuf::from(format!("/proc/{}", notice.pid)), notice.data.args);
     let memory = File::open(process.join("mem")).ok();
@@ -244,6 +260,7 @@ pub(crate) fn message(notice: &seccomp_notif) -> Option<Vec<u8>> {
     };
     match signature(notice)? {
         Signature::Sync => Some(SYNC.into()),
+        Signature::SyncFs => Some([SYNC.into(), absolute(arguments[0] as i32, b"")?].join(&0)),
         Signature::Open(name, _) | Signature::Create(name, None) => path(name),
         Signature::Create(new, Some(old)) => Some([path(new)?, path(old)?].join(&0)),
         // `open_how` starts with the flags, and both architectures are little-endian.

@@ -5,7 +5,7 @@
 # A register holds one value and supports read, write and compare-and-set.
 type: register
 
-# Replaces what the target lacks, such as cas or a leader, and checks `durable`.
+# Replaces what the target lacks, such as cas or a leader.
 adapt: true
 
 # Relative weights. A cas (compare-and-set) writes only if the register still

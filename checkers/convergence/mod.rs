@@ -68,6 +68,7 @@ pub mod agreement;
 pub mod counter;
 pub mod data_type;
 pub mod deliveries;
+pub(crate) mod eventual;
 mod finding;
 pub mod loss;
 pub mod register;
@@ -215,7 +216,7 @@ fn compare(
     (convergence, finding)
 }
 
-fn last_nemesis(history: &History, f: &str) -> Option<Time> {
+pub(crate) fn last_nemesis(history: &History, f: &str) -> Option<Time> {
     let f = Function::Other(f.into());
     history.nemesis.iter().filter(|event| event.f == f).map(|event| event.time).max()
 }

@@ -17,8 +17,8 @@ use super::{
 use crate::abbreviate;
 use crate::clock::Clock;
 use crate::history::{
-    Completion, Event, Function, HistoryBuilder, HistoryError, Kind, MISMATCH, Name, Operation,
-    Outcome, Process, Time, Value,
+    Completion, Event, Function, HistoryBuilder, HistoryError, Kind, Name, Operation, Outcome,
+    PRESUMED_MISMATCH, Process, Time, Value,
 };
 use crate::packed::Packer;
 
@@ -247,10 +247,10 @@ impl Joiner {
         }
         // That is what a suite means that gives no other reason.
         if outcome == Outcome::Fail && entry.f == Function::Cas && error.is_none() {
-            error = Some(self.names.name(MISMATCH));
+            error = Some(self.names.name(PRESUMED_MISMATCH));
         }
         if outcome == Outcome::Fail && entry.f == Function::Cas {
-            self.mismatches += usize::from(error.as_deref() == Some(MISMATCH));
+            self.mismatches += usize::from(error.as_deref() == Some(PRESUMED_MISMATCH));
         }
         if let Some(Process::Client(process)) = entry.process {
             self.match_invocation(process, &entry, line, names);

@@ -10,7 +10,7 @@ use super::chunk::Chunk;
 use super::fit::standard_name;
 use super::jsonl::function;
 use super::keyed::fields;
-use crate::history::{Kind, List, MISMATCH, Process, Value};
+use crate::history::{Kind, List, MISMATCH, PRESUMED_MISMATCH, Process, Value};
 use crate::verbatim;
 
 /// How to read a file that uses names of its own. Names match in any letter case.
@@ -361,6 +361,9 @@ impl Chunk {
             entry.kind = kind;
             if is_mismatch {
                 entry.error = Some(names.id(MISMATCH));
+            } else if kind == Kind::Fail && error.is_some_and(|it| &**names.get(it) == MISMATCH) {
+                // `mismatch=fail` says that this store's mismatches prove nothing.
+                entry.error = Some(names.id(PRESUMED_MISMATCH));
             }
             if status == Status::Missing {
                 entry.value = Value::Nil;

@@ -245,7 +245,7 @@ pub(super) fn step(
     };
     let error = match kind {
         _ if is_mismatch => Some(MISMATCH.to_owned()),
-        // A failed cas without an error would count as a mismatch.
+        // A failed cas without an error would be presumed to be a mismatch.
         Kind::Fail => error.or_else(|| Some("failed".to_owned())),
         Kind::Info => error,
         // The mapping decides whether it is checked that the key was missing.

@@ -76,7 +76,7 @@ pub struct PackedReading {
     pub clock: Clock,
     pub notes: Vec<String>,
     pub interpretation: Interpretation,
-    /// The number of failed compare-and-sets that found another value.
+    /// The number of failed compare-and-sets that are only presumed to be mismatches.
     pub mismatches: usize,
 }
 

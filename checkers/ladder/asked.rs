@@ -118,15 +118,7 @@ impl<'a> Asked<'a> {
             let validity = Validity::Unknown { reason: reason.to_owned() };
             return self.answered(Model::Linearizable, validity, true, 0, "");
         }
-        let beginning = Beginning::new(&self.options.initial);
-        let results: Vec<(Option<Name>, keys::KeyResult)> = keys::split_by_key(history)
-            .into_iter()
-            .map(|(key, operations)| {
-                let initial = beginning.of(|| key_name(key.as_ref())).clone();
-                let options = Options { initial, ..self.options.clone() };
-                (key, register::check_key(&operations, &options))
-            })
-            .collect();
+        let results = each_register(history, self.options, |key, it| register::check_key(key, it));
         let exercised = results
             .iter()
             .any(|(_, result)| result.observations > 0 || !result.validity.is_valid());
@@ -179,6 +171,20 @@ impl<'a> Asked<'a> {
         };
         Answered { finding, exercised }
     }
+}
+
+/// Checks each key from its own initial value.
+pub(super) fn each_register(
+    history: &History,
+    options: &Options<'_>,
+    check_key: fn(&[&Operation], &Options<'_>) -> keys::KeyResult,
+) -> Vec<(Option<Name>, keys::KeyResult)> {
+    let beginning = Beginning::new(&options.initial);
+    let check = |(key, operations): (Option<Name>, Vec<&Operation>)| {
+        let initial = beginning.of(|| key_name(key.as_ref())).clone();
+        (key, check_key(&operations, &Options { initial, ..options.clone() }))
+    };
+    keys::split_by_key(history).into_iter().map(check).collect()
 }
 
 /// The keys of a witness, in its order.

@@ -17,9 +17,9 @@
 //! last read came a millisecond after the last write would refute any store that is not
 //! linearizable.)
 //!
-//! Only reads by clients count here; what each node holds after the heal is looked at by
-//! [convergence](crate::convergence), and [`Ladder::include_convergence`](super::Ladder) combines
-//! the two. O(n) time and memory.
+//! The replica reads of a run, which has a `settle` phase, are left to [convergence](crate::convergence), and
+//! [`Ladder::include_convergence`](super::Ladder) combines the two. In any other history, those of each node
+//! count as a session. O(n) time and memory.
 //!
 //! ```
 //! # use splitbrain_checkers::{notation, registry};
@@ -46,8 +46,9 @@ use rustc_hash::FxHashMap;
 use super::effects::{Effect, Key, effects};
 use crate::beginning::Beginning;
 use crate::clock::Clock;
+use crate::convergence::last_nemesis;
 use crate::finding::Witness;
-use crate::history::{Function, History, Operation, Outcome, Time, Value};
+use crate::history::{Function, History, Name, Operation, Outcome, Time, Value};
 use crate::words::place;
 
 /// What came out.
@@ -68,6 +69,21 @@ pub(crate) struct Disagreement<'h> {
     words: [(&'h Operation, &'h Value); 2],
 }
 
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Session<'h> {
+    Client(u64),
+    Replica(&'h Name),
+}
+
+impl Session<'_> {
+    fn of(operation: &Operation) -> Session<'_> {
+        match (&operation.f, &operation.node) {
+            (Function::ReplicaRead, Some(node)) => Session::Replica(node),
+            _ => Session::Client(operation.process),
+        }
+    }
+}
+
 /// What is known of the writes of a key.
 #[derive(Default)]
 struct Writes<'h> {
@@ -76,8 +92,8 @@ struct Writes<'h> {
     /// Per value, how many writes have it, whether one of them has no answer, and when a read
     /// first returned it.
     values: FxHashMap<&'h Value, (u32, bool, Option<Time>)>,
-    /// Per process its last read in the second half of the time that the key was quiet.
-    words: BTreeMap<u64, (&'h Operation, &'h Value)>,
+    /// Per session its last read in the second half of the time that the key was quiet.
+    words: BTreeMap<Session<'h>, (&'h Operation, &'h Value)>,
 }
 
 impl Writes<'_> {
@@ -100,11 +116,13 @@ impl Writes<'_> {
 pub(crate) fn check<'h>(history: &'h History, initial: &Value) -> Result<Eventually<'h>, String> {
     let initial = Beginning::new(initial);
     let mut keys: FxHashMap<Key<'h>, Writes<'h>> = FxHashMap::default();
-    let operations = || history.operations.iter().filter(|o| o.f != Function::ReplicaRead);
+    let counts_replicas = last_nemesis(history, "settle").is_none();
+    let operations =
+        || history.operations.iter().filter(|o| counts_replicas || o.f != Function::ReplicaRead);
     for operation in operations() {
         let acknowledged = operation.outcome == Outcome::Ok;
         let end = operation.complete.unwrap_or(Time::MAX);
-        effects(operation, |effect| match effect {
+        effects_of(operation, |effect| match effect {
             Effect::Write(key, value) => {
                 let writes = keys.entry(key).or_default();
                 let known = writes.values.entry(value).or_default();
@@ -126,13 +144,13 @@ pub(crate) fn check<'h>(history: &'h History, initial: &Value) -> Result<Eventua
     let end = operations().map(|operation| operation.complete.unwrap_or(operation.invoke)).max();
     let end = end.unwrap_or_default();
     for operation in operations().filter(|operation| operation.outcome == Outcome::Ok) {
-        effects(operation, |effect| {
+        effects_of(operation, |effect| {
             if let Effect::Read(key, value) = effect
                 && let Some(Ok(quiet)) = quiet.get(&key)
                 && quiet.is_none_or(|quiet| is_late(operation.invoke, quiet, end))
             {
                 let words = &mut keys.entry(key).or_default().words;
-                let last = words.entry(operation.process).or_insert((operation, value));
+                let last = words.entry(Session::of(operation)).or_insert((operation, value));
                 if last.0.invoke <= operation.invoke {
                     *last = (operation, value);
                 }
@@ -140,6 +158,17 @@ pub(crate) fn check<'h>(history: &'h History, initial: &Value) -> Result<Eventua
         })?;
     }
     Ok(compare(&keys))
+}
+
+/// As [`effects`], which passes over replica reads.
+fn effects_of<'h>(
+    operation: &'h Operation,
+    mut visit: impl FnMut(Effect<'h>),
+) -> Result<(), String> {
+    if operation.f == Function::ReplicaRead && operation.outcome == Outcome::Ok {
+        visit(Effect::Read(Key::Named(operation.key.as_ref()), &operation.output));
+    }
+    effects(operation, visit)
 }
 
 /// Whether a read that began then tells what the store came to: in the second half of the time

@@ -11,7 +11,7 @@
 //! plain operation one of one step, a compare-and-set one that reads what it expects and writes
 //! the new value (a cas from a value to itself only reads). A transaction is atomic. Its reads are
 //! those of keys that it has not written itself before; it leaves the last value that it wrote of
-//! each key. Reads of a node's own copy (`replica-read`) are passed over.
+//! each key. Only [`eventual`] uses the reads of a node's own copy (`replica-read`).
 //!
 //! *Sessions are processes.* A process whose operation was left without an answer is retired and
 //! its client goes on as a new process, so a session is shorter than a client: what a client does
@@ -140,6 +140,7 @@ use crate::finding::Finding;
 use crate::history::History;
 use asked::Asked;
 pub use finding::LADDER;
+pub(crate) use finding::STANDALONE_LADDER;
 pub use model::Model;
 pub use steps::{Ladder, Standing, Step, ladder};
 

@@ -83,6 +83,21 @@ impl Ladder {
         findings.find(|finding| finding.validity.is_invalid())
     }
 
+    /// Refutes [`Model::Linearizable`] with this finding, if that is a violation. The models ignore
+    /// compare-and-set mismatches, so the weaker ones keep their results.
+    pub fn include_linearizability(&mut self, finding: &Finding) {
+        let is_known = self.step(Model::Linearizable).standing == Standing::Refuted;
+        if is_known || !finding.validity.is_invalid() {
+            return;
+        }
+        for step in self.steps.iter_mut().chain(&mut self.beside) {
+            step.follows_from.take_if(|model| *model == Model::Linearizable);
+            if step.model == Model::Linearizable {
+                (step.standing, step.finding) = (Standing::Refuted, Some(finding.clone()));
+            }
+        }
+    }
+
     /// Refutes [`Model::Eventual`] with the finding of [`crate::convergence`], if that is a
     /// violation. The models see only the clients' reads, which may never reach a replica that
     /// diverged and cannot show a write that all replicas lost. The other steps do not change.

@@ -1,8 +1,9 @@
 //! One register: read, write, compare-and-set, delete.
 
 use crate::checker::Options;
-use crate::history::{Function, MISMATCH, Operation, Outcome, Value};
+use crate::history::{Function, Operation, Outcome, Value};
 use crate::model::{After, Model, answer, malformed, unknown_function, values::Values};
+use crate::response::Response;
 
 /// A register. A cas that was refused because the value differed is an observation if the
 /// options say so ([`Options::observe_failed_cas`]).
@@ -61,7 +62,7 @@ impl Model for Register {
     }
 
     fn refusal(&mut self, operation: &Operation) -> Option<Action> {
-        let proves = self.observe_failed_cas && operation.error.as_deref() == Some(MISMATCH);
+        let proves = self.observe_failed_cas && operation.response() == Response::Mismatch;
         let (expected, _) = operation.input.as_pair().filter(|_| proves)?;
         (operation.f == Function::Cas).then(|| Action::Differs(self.values.number(expected)))
     }

@@ -170,13 +170,8 @@ pub const CACHE: Checker = Checker {
 /// As [`CAS_REGISTER`], but each compare-and-set mismatch also needs a linearization in which the value
 /// differed. That adds O(n log n) and no search, and ignores mismatches that expect a repeated value.
 /// [`Options::observe_failed_cas`] is stricter: it searches for one linearization that explains them all.
-pub const CAS_REGISTER_WITH_MISMATCHES: Checker = Checker {
-    scope: Scope::Key(|operations, options| {
-        let compacted = step::compact(operations, &options.initial);
-        check_steps(&operations, KeyResult::of(operations.len()), compacted, options, true)
-    }),
-    ..CAS_REGISTER
-};
+pub const CAS_REGISTER_WITH_MISMATCHES: Checker =
+    Checker { scope: Scope::Key(check_key_with_mismatches), ..CAS_REGISTER };
 
 /// Whether the operations of one register (see [`keys::split_by_key`]) are linearizable. Operations may
 /// come in any order. Operations that a register does not have make it unknown.
@@ -191,11 +186,20 @@ pub fn check_key<O: Borrow<Operation>>(operations: &[O], options: &Options<'_>) 
     check_steps(&operations, KeyResult::of(operations.len()), compacted, options, false)
 }
 
-/// As [`check_key`], for one key of a packed history.
+/// As [`check_key`], by the rules of [`CAS_REGISTER_WITH_MISMATCHES`].
+pub(crate) fn check_key_with_mismatches(
+    operations: &[&Operation],
+    options: &Options<'_>,
+) -> KeyResult {
+    let compacted = step::compact(operations, &options.initial);
+    check_steps(&operations, KeyResult::of(operations.len()), compacted, options, true)
+}
+
+/// As [`CAS_REGISTER_WITH_MISMATCHES`], for one key of a packed history.
 pub fn check_packed(key: &PackedKey<'_>, options: &Options<'_>) -> KeyResult {
     let operations = Unpacked::new(key.history, Some(&key.positions));
     let compacted = step::compact_packed(key, &options.initial);
-    check_steps(&operations, KeyResult::of(key.positions.len()), compacted, options, false)
+    check_steps(&operations, KeyResult::of(key.positions.len()), compacted, options, true)
 }
 
 fn check_steps(
@@ -224,6 +228,7 @@ fn check_steps(
     // That a value differed says nothing if it cannot have been there.
     let writers = &analysis.parts.writers;
     compacted.refusals.retain(|refusal| writers[refusal.expected as usize] != Writer::Nobody);
+    compacted.refusals.retain(|refusal| options.observe_failed_cas || !refusal.is_presumed);
     if checks_each_mismatch || options.observe_failed_cas {
         let wrong = mismatches::find(&compacted.refusals, &analysis);
         if let Some(witness) =

@@ -7,7 +7,7 @@
 use std::borrow::{Borrow, Cow};
 
 use crate::evidence::{malformed, refusal};
-use crate::history::{Function, MISMATCH, Operation, Outcome, Value};
+use crate::history::{Function, MISMATCH, Operation, Outcome, PRESUMED_MISMATCH, Value};
 use crate::numbering::Interner;
 use crate::packed::PackedKey;
 
@@ -89,6 +89,8 @@ pub(crate) struct Refusal {
     pub finish: u64,
     pub expected: ValueId,
     pub source: u32,
+    /// It failed without an error, so it may have had another reason.
+    pub is_presumed: bool,
 }
 
 /// What [`compact`] makes of the operations of one register.
@@ -166,7 +168,8 @@ impl<'a> Compactor<'a> {
         let (start, end) = (start.0.saturating_add(1), end.0.saturating_add(1));
         let observes = observes.map(|value| self.numbering.number(keep(value)));
         if operation.outcome == Outcome::Fail {
-            let refusal = |expected| Refusal { start, finish: end, expected, source };
+            let is_presumed = operation.error.as_deref() == Some(PRESUMED_MISMATCH);
+            let refusal = |expected| Refusal { start, finish: end, expected, source, is_presumed };
             self.refusals.extend(observes.map(refusal));
             return Ok(());
         }
@@ -216,7 +219,7 @@ fn effect(operation: &Operation) -> Result<Option<Effect<'_>>, String> {
             let Some((expected, new)) = operation.input.as_pair() else {
                 return Err(malformed(operation, "a cas of [expected new]", &operation.input));
             };
-            let refused = operation.error.as_deref() == Some(MISMATCH);
+            let refused = matches!(operation.error.as_deref(), Some(MISMATCH | PRESUMED_MISMATCH));
             Ok(match outcome {
                 Outcome::Ok if expected == new => Some((Some(expected), None)),
                 Outcome::Info if expected == new => None,

@@ -100,7 +100,7 @@ fn registers_have_the_same_findings() {
         let results = packed.split_by_key().into_iter();
         let results = results.map(|(name, key)| (name, register::check_packed(&key, &options)));
         let finding = keys::finding(CAS_REGISTER.check, results);
-        assert_eq!(finding, CAS_REGISTER.run(&history, &options));
+        assert_eq!(finding, CAS_REGISTER.standalone().run(&history, &options));
         counts[usize::from(finding.validity.rank())] += 1;
     }
     assert!(counts[0] > tier::scaled(500) && counts[2] > tier::scaled(500), "{counts:?}");

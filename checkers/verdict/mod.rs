@@ -101,6 +101,9 @@ pub struct Context<'a> {
     /// Which node was seen to lead, and when.
     pub leaders: &'a [(Time, Name)],
     pub failover: Failover,
+    /// Whether a verdict needs the partitions that could refute it: one of the leader for CP, and one of each role
+    /// for AP. It has no effect if the leader is unknown or cannot be replaced.
+    pub requires_roles: bool,
     /// Appended to the reason if a partition healed before a possible failover.
     pub failover_advice: &'a str,
     /// The positions of the partitions that may be left out if they cannot be judged.
@@ -198,7 +201,9 @@ pub fn verdict_in(inputs: &Inputs, context: &Context) -> Verdict {
     let mut decision =
         bypassed.map_or_else(|| decide(inputs, context, &exercised), Decision::inconclusive);
     let scope = scope::Scope::of(inputs, context, &exercised);
-    if let Some(reason) = scope.healed_too_soon(decision.kind) {
+    if let Some(reason) =
+        scope.healed_too_soon(decision.kind).or_else(|| scope.untested_role(decision.kind))
+    {
         decision = Decision::inconclusive(reason);
     }
     if let (Kind::Inconclusive, Some(ending)) = (decision.kind, context.ending) {

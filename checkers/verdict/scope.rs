@@ -84,6 +84,14 @@ impl<'a> Scope<'a> {
         ))
     }
 
+    /// The role whose isolation could have refuted this verdict, if no partition isolated it.
+    pub fn untested_role(&self, kind: Kind) -> Option<String> {
+        let is_required = self.context.requires_roles && self.context.failover != Failover::Never;
+        let spared = self.spared(kind).filter(|it| is_required && it.limits(kind))?;
+        (!matches!(spared, Spared::Nodes(_)))
+            .then(|| format!("{spared}, which could refute {kind}"))
+    }
+
     /// Clauses that qualify this verdict.
     pub fn caveats(&self, kind: Kind) -> Vec<String> {
         if matches!(kind, Kind::Inconclusive | Kind::SingleCopy) || self.judged.is_empty() {

@@ -10,7 +10,7 @@ use super::lookahead::Lookahead;
 use super::parse;
 use super::store::{Entry, Store};
 use crate::checker::Options;
-use crate::history::{MISMATCH, Name, Operation, Time, Value};
+use crate::history::{MISMATCH, Name, Operation, PRESUMED_MISMATCH, Time, Value};
 use crate::model::{After, Model, Parsed, Parts};
 
 #[derive(Debug, Clone, Default)]
@@ -88,8 +88,11 @@ impl Model for VersionedKv {
     }
 
     fn refusal(&mut self, operation: &Operation) -> Option<Rc<Call>> {
-        let is_mismatch = operation.error.as_deref().is_none_or(|error| error == MISMATCH);
-        let call = (self.observes_mismatches && is_mismatch).then(|| self.add(operation))?.ok()?;
+        let is_mismatch = match operation.error.as_deref() {
+            None | Some(PRESUMED_MISMATCH) => self.observes_mismatches,
+            Some(error) => error == MISMATCH,
+        };
+        let call = is_mismatch.then(|| self.add(operation))?.ok()?;
         (!call.request.conditions.is_empty() && call.request.otherwise.is_empty()).then_some(call)
     }
 

@@ -1,6 +1,6 @@
 # Does a slow disk on etcd's leader raise the p99 above 1 s, or cause repeated elections?
 #
-# A pass means no. Without `during-faults`, a latency limit covers only the time before the first fault.
+# A pass means no. Without `during-faults`, a latency limit covers the whole run.
 target: etcd
 type: register
 rate: 4/s                             # per client

@@ -12,5 +12,7 @@ phases:
   - healthy: 5s
   - { partition: { isolate: east }, for: 20s }
   - healthy: 5s
+  - { partition: { isolate: leader }, for: 20s }   # CP needs this, because the leader may be elsewhere
+  - healthy: 5s
   - settle: 10s
 expect: [CP]

@@ -1,7 +1,7 @@
 # Does `min-replicas-to-write 1` keep the loss of Redis Sentinel under 500 writes?
 #
-# The default checks would fail at the first lost write. `eventual` leaves that to the limit. The isolated
-# primary accepts writes until `min-replicas-max-lag` has passed: 2 s in the recipe, and 10 s by default.
+# `eventual` allows stale reads, and the limit allows some lost writes. The isolated primary accepts writes
+# until `min-replicas-max-lag` has passed: 2 s in the recipe, and 10 s by default.
 target: redis-sentinel
 config: { min-replicas-to-write: 1 }
 type: set

@@ -10,4 +10,5 @@ phases:
   - healthy: 10s
   - settle: 10s
 check: [eventual]
+loses: true                           # the question is only about time
 expect: [failover(writes)<15s]

@@ -34,7 +34,7 @@
 //!
 //! # Limits
 //!
-//! - `sync` and `syncfs` never reach this file system, so they make nothing durable.
+//! - `sync` and `syncfs` never reach this file system. [Trace](crate::writes) them, and call [`Disk::flush`].
 //! - There is no background writeback and no periodic commit.
 //! - Permissions, owners and timestamps are not rolled back by a power cut.
 //! - Extended attributes, `O_TMPFILE` and `RENAME_EXCHANGE` are not supported.
@@ -184,6 +184,15 @@ impl Disk {
     pub fn sync(&self) {
         self.shared.store.sync_all();
         self.shared.was_written.store(false, Ordering::Relaxed);
+    }
+
+    /// What a program's `sync` or `syncfs` does. Returns false if the power is off.
+    pub fn flush(&self) -> bool {
+        let is_on = !self.shared.is_off.load(Ordering::SeqCst);
+        if is_on {
+            self.shared.store.sync_all();
+        }
+        is_on
     }
 
     /// See [`Damage::was_written`].

@@ -27,7 +27,7 @@ pub use explain::diagnosis::{
     Delivery, Exchange, LeaderSpan, RowKind, SevereLines, find_word, fold,
 };
 pub use explain::headline::reasons_if;
-pub use explain::notes::{allowed_loss, notes, warnings};
+pub use explain::notes::{notes, warnings};
 pub use input::key_prefix::KeyPrefix;
 pub use input::recorded::{BASE_MEMORY, MEMORY_PER_HISTORY_BYTE, Recorded, read};
 pub use input::window::{faults_of, serving};

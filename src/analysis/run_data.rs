@@ -95,8 +95,6 @@ pub struct RunData {
     pub recorded_settings: splitbrain_spec::config::recorded::RecordedSettings,
     /// The lost writes, whether or not a check counts them.
     pub durability: crate::judge::checks::durable::Durability,
-    /// `283 of 711 acknowledged writes lost`, if the final reads show that and no check counts it.
-    pub unchecked_loss: Option<String>,
     pub purpose: Purpose,
     pub verdict: VerdictView,
     /// Decided once, from the other fields except `diagnosis`.

@@ -320,7 +320,6 @@ impl Invented {
             fault_stats: Vec::new(),
             unverified: Vec::new(),
             durability: Default::default(),
-            unchecked_loss: None,
             measurements: Default::default(),
             triggers: Vec::new(),
             purpose: Purpose::Test,

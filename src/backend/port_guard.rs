@@ -1,6 +1,7 @@
 //! Keeps the other users of the host out of the loopback ports that lead into a cluster.
 //!
-//! TCP has no peer credentials, so the owner of a client's socket is looked up with sock_diag(7).
+//! TCP has no peer credentials, so the owner of a client's socket is looked up with sock_diag(7). `/proc/net/tcp`
+//! would not do: it lists every socket of the host for each connection, and the sandbox has another network namespace.
 
 use std::io;
 use std::net::{SocketAddr, SocketAddrV4};

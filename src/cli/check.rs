@@ -57,7 +57,7 @@ pub(crate) struct CheckFlags {
     /// Memory limit for the search
     #[arg(long, value_name = "SIZE", default_value = "4GiB", value_parser = bytes::parse)]
     pub memory_limit: usize,
-    /// Treat a failed compare-and-set as evidence that the value differed
+    /// Also treat a compare-and-set that failed without an error as a mismatch, and check all mismatches together
     #[arg(long)]
     pub observe_failed_cas: bool,
     /// Initial value, such as 0, nil, "text" or [1 2]. With `unknown` it is inferred from the first

@@ -22,8 +22,8 @@ pub(crate) use check::CheckFlags;
 use clap::CommandFactory;
 pub(crate) use line::{AFTER_HELP, CommandArgs, Invocation, TargetsArgs, parse};
 pub(crate) use options::{
-    COST_EXIT_CODES, CostArgs, DivergesOption, DoctorArgs, DriverTestArgs, HuntArgs,
-    OverrideOptions, PlanArgs, RunArgs, UpArgs, UpOptions,
+    COST_EXIT_CODES, CostArgs, DoctorArgs, DriverTestArgs, HuntArgs, OverrideOptions, PlanArgs,
+    RunArgs, ToleranceOptions, UpArgs, UpOptions,
 };
 pub use options::{CommandOptions, HuntOptions, RunOptions};
 use splitbrain_support::exit::Exit;

@@ -8,7 +8,9 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 use splitbrain_campaign::hunt::families;
 use splitbrain_spec::command::UserCommand;
-use splitbrain_spec::{Assumed, Diverges, FailoverFlags, Overrides, RunRequest, Tolerance};
+use splitbrain_spec::{
+    Assumed, ConsentFlags, Diverges, FailoverFlags, Overrides, RunRequest, Tolerance,
+};
 
 use super::commands::suite::{MoreWorkloads, RepeatOptions};
 use super::{
@@ -82,7 +84,7 @@ pub struct RunOptions {
     #[arg(long)]
     pub(crate) replace_verdict: bool,
     #[command(flatten)]
-    pub(crate) diverges: DivergesOption,
+    pub(crate) tolerance: ToleranceOptions,
     /// Stop at the first violation of a consistency check or when COMMAND fails, heal, and check the
     /// history so far
     #[arg(long)]
@@ -127,16 +129,19 @@ pub(crate) struct OverrideOptions {
 }
 
 #[derive(Debug, Clone, Default, Args)]
-pub(crate) struct DivergesOption {
+pub(crate) struct ToleranceOptions {
     /// Replicas may stay different by design: always, or after the faults in `--diverges=kill,power-cut`.
     /// `--diverges=false` overrides the target
     #[arg(long, value_name = "FAULTS", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     diverges: Option<Diverges>,
+    /// The store may lose acknowledged writes. To allow only some, use a limit such as `--expect 'lost<500'`
+    #[arg(long, value_name = "true|false", num_args = 0..=1, require_equals = true, default_missing_value = "true", hide_possible_values = true)]
+    loses: Option<bool>,
 }
 
-impl DivergesOption {
-    pub fn tolerance(&self) -> Tolerance {
-        Tolerance { diverges: self.diverges.clone(), assume: None }
+impl ToleranceOptions {
+    pub fn flags(&self) -> Tolerance {
+        Tolerance { diverges: self.diverges.clone(), loses: self.loses, assume: None }
     }
 }
 
@@ -226,12 +231,10 @@ pub(crate) struct UpArgs {
 pub(crate) struct UpOptions {
     #[command(flatten)]
     pub requests: RequestsOption,
-    /// Inject faults although the cluster's failover manager, such as repmgr, does not demote a replaced primary
-    #[arg(long)]
-    pub allow_two_primaries: bool,
-    /// Inject faults that can destroy an existing cluster's data, leave a member to be rebuilt, or reset a host
-    #[arg(long)]
-    pub allow_damage: bool,
+    #[command(flatten)]
+    pub consent: ConsentFlags,
+    #[command(flatten)]
+    pub cluster: FailoverFlags,
     /// IPv4 address on which the live page listens. In a container, use 0.0.0.0 and publish the port on
     /// the host's loopback [default: 127.0.0.1]
     #[arg(long, requires = "web", value_name = "ADDRESS")]
@@ -263,7 +266,7 @@ pub struct HuntOptions {
     #[arg(long, value_name = "VERDICT|LIMIT")]
     pub(crate) expect: Vec<String>,
     #[command(flatten)]
-    pub(crate) diverges: DivergesOption,
+    pub(crate) tolerance: ToleranceOptions,
     /// Search for the whole time instead of stopping at the first finding, and group the failures
     /// by symptom and trigger
     #[arg(long)]

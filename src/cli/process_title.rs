@@ -1,12 +1,11 @@
 //! Removes the secrets from this process's arguments, which every user of the host can read in `/proc`.
 
 use std::ffi::OsString;
-use std::{fs, ptr, slice};
+use std::ops::Range;
+use std::{ptr, slice};
 
+use splitbrain_support::process;
 use splitbrain_support::secrets::Secrets;
-
-/// The position of `arg_start` in `/proc/PID/stat`, after the process's name. `arg_end` follows.
-const ARG_START: usize = 45;
 
 /// Overwrites the `original` arguments with those whose URLs have no password, and masks their other secrets.
 /// Afterwards, [`std::env::args`] has that text too.
@@ -17,7 +16,8 @@ pub(super) fn conceal(original: &[OsString], without_passwords: &[OsString]) {
         return;
     }
     let title = title(&shown, &lengths);
-    let Some((start, _)) = bounds().filter(|(start, end)| start + title.len() == *end) else {
+    let Some(Range { start, .. }) = process::own_arguments().filter(|it| it.len() == title.len())
+    else {
         return;
     };
     // SAFETY: the kernel has put the arguments into this writable part of the stack, each still ends with NUL
@@ -49,13 +49,6 @@ fn title(arguments: &[String], lengths: &[usize]) -> Vec<u8> {
         title.extend(argument.bytes().chain(std::iter::repeat(0)).take(length).chain([0]));
     }
     title
-}
-
-/// The addresses of the arguments. See proc_pid_stat(5).
-fn bounds() -> Option<(usize, usize)> {
-    let stat = fs::read_to_string("/proc/self/stat").ok()?;
-    let mut fields = stat.rsplit_once(')')?.1.split_whitespace().skip(ARG_START);
-    Some((fields.next()?.parse().ok()?, fields.next()?.parse().ok()?))
 }
 
 #[cfg(test)]

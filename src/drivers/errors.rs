@@ -35,6 +35,11 @@ pub fn is_not_leader(error: &str) -> bool {
     Response::from_tag(&tagged(error)) == Response::NotLeader
 }
 
+/// Whether a node of Redis Cluster names the owner of a key. Any node does that, not only a follower.
+pub fn is_shard_redirect(error: &str) -> bool {
+    Response::from_tag(error) == Response::Replication && error.to_lowercase().contains(" moved")
+}
+
 /// Whether exactly one of several nodes served a read, and each other one refused it as a follower. The items are
 /// the nodes' errors.
 pub fn is_leader_only<'e>(reads: impl IntoIterator<Item = Option<&'e String>>) -> bool {

@@ -4,8 +4,8 @@
 //!   fields.
 //! - `dropped` describes a power cut: `files` (`node`, `path`, `bytes`), `more_files`, `directory_changes`
 //!   and `undone` (`node`, `change`, `path`, `to`). Each list has at most 100 entries. `bytes` counts from
-//!   the first to the last changed byte of each discarded sector. `sync_callers` lists the nodes that
-//!   had called `sync` or `syncfs`, and is absent if their calls were not traced.
+//!   the first to the last changed byte of each discarded sector. `sync_callers` lists the nodes whose
+//!   disk missed a `sync` or `syncfs`, and is absent if their calls were not traced.
 //! - `trigger` is the call that fired a `file` trigger in `when`: `node`, `file`, `call` and `at`.
 
 use std::cmp::Reverse;
@@ -54,6 +54,7 @@ pub enum Unverified {
     NoHttp,
     NoClockChange,
     NoDiskWrite,
+    Untraced { detail: String },
     SharedVolume { volume: String, writers: Vec<Name> },
     NoAdminEffect { detail: String },
     NoPartition { detail: String },
@@ -74,7 +75,7 @@ pub(super) struct Dropped {
     /// Some of those, renames first. Runs of earlier releases lack them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     undone: Vec<Undone>,
-    /// The nodes that had called `sync` or `syncfs`. `None` if that is unknown.
+    /// The nodes whose disk missed a `sync` or `syncfs`. `None` if that is unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     sync_callers: Option<Vec<Name>>,
 }
@@ -189,7 +190,7 @@ impl Dropped {
         let Some(callers) = &self.sync_callers else { return Some(UNTRACED_SYNCS.into()) };
         (!callers.is_empty()).then(|| {
             format!(
-                "{} called sync() or syncfs(), which the simulated disk ignores. A real disk may have kept \
+                "{} called sync() or syncfs(), which the simulated disk missed. A real disk may have kept \
                  this data.",
                 text::list(callers)
             )
@@ -332,6 +333,9 @@ impl fmt::Display for Unverified {
                 "the shared volume {volume} of {} kept its unsynced writes",
                 text::list(writers)
             ),
+            Unverified::Untraced { detail } => {
+                write!(f, "it may have missed files outside `{{data}}`: {detail}")
+            }
             Unverified::NoDiskWrite => f.write_str(
                 "nothing was written to the data directory, so the power cut had nothing to discard",
             ),

@@ -236,6 +236,14 @@ pub enum RecoveredBy {
     Supervisor(Signal),
 }
 
+impl RecoveredBy {
+    /// Whether the server is asked to shut down, and can save its state first.
+    #[doc(hidden)]
+    pub fn is_graceful(self) -> bool {
+        matches!(self, RecoveredBy::Supervisor(Signal::SIGTERM))
+    }
+}
+
 /// What a fault requires to be set up before the nodes start.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Needs {

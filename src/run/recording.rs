@@ -120,6 +120,10 @@ async fn play(
     record.ending = Some(ending);
     record.target_version = record.target_version.or_else(|| folder.record().ok()?.target_version);
     folder.write_record(&record)?;
+    // A soak seals each round instead.
+    if record.ending == Some(Ending::Complete) && plan.decisions.soak.is_none() {
+        folder.count_lines(plan)?;
+    }
     Ok(result.map(drop).map_err(|(message, _)| message))
 }
 

@@ -1,7 +1,6 @@
-//! Faults and commands that may leave something untested. `plan` and the summary of a pass both report them.
+//! Faults that may leave something untested. `plan` and the summary of a pass both report them.
 
 use splitbrain_faults::FaultSpec;
-use splitbrain_support::text;
 
 use super::workload::expect;
 use super::workload::expect::Quantity;
@@ -21,9 +20,6 @@ const OF_SESSIONS: [&str; 8] = [
 /// The settings with which a client itself sends its writes to the leader, and its reads to a replica.
 const SPLIT_ROUTING: [(&str, &str); 3] =
     [READ_REPLICA, ("read", "own"), ("read-preference", "nearest")];
-/// Clients that exit with 0 after an error response, unless they get this short option or this long one.
-const LENIENT: [(&str, char, &str); 3] =
-    [("curl", 'f', "--fail"), ("redis-cli", 'e', "-e"), ("valkey-cli", 'e', "-e")];
 
 impl RunSpec {
     /// The first limit or check that asks how far replicas lag.
@@ -39,20 +35,7 @@ impl RunSpec {
     }
 
     pub fn blind_spots(&self) -> impl Iterator<Item = Note> + use<> {
-        let of_faults = [self.hidden_lag(), self.unaffected_command()].into_iter().flatten();
-        of_faults.chain(self.lenient_commands()).map(Note::warning)
-    }
-
-    fn lenient_commands(&self) -> Vec<String> {
-        let commands = self.workload.shell.iter().flat_map(|it| it.all());
-        let warnings = commands.filter_map(|(name, command)| {
-            let ((program, option), name) = (missing_option(&command.text)?, text::plain(name));
-            Some(format!(
-                "`{name}` counts an error response as success, because {program} then exits with 0. \
-                 Add `-{option}`"
-            ))
-        });
-        warnings.collect()
+        [self.hidden_lag(), self.unaffected_command()].into_iter().flatten().map(Note::warning)
     }
 
     /// The link faults and partitions that do not distinguish clients from servers.
@@ -98,15 +81,4 @@ impl RunSpec {
         };
         Some(format!("the command {effect} between nodes. {advice}"))
     }
-}
-
-/// The program and its missing option. A longer script may examine the response itself.
-fn missing_option(command: &str) -> Option<(&'static str, char)> {
-    let words = shlex::split(command).filter(|_| !command.trim().contains(['|', '\n', ';']))?;
-    let (program, arguments) = words.split_first()?;
-    let (program, short, long) = LENIENT.into_iter().find(|it| it.0 == program)?;
-    let is_option = |it: &String| {
-        it.starts_with(long) || it.starts_with('-') && !it.starts_with("--") && it.contains(short)
-    };
-    (!arguments.iter().any(is_option)).then_some((program, short))
 }

@@ -15,8 +15,6 @@ pub const OVERTIME: Duration = Duration::from_secs(60);
 /// The default time limit of each execution under `--after-recovery`.
 const EXECUTION_LIMIT: Duration = Duration::from_secs(300);
 
-/// Starts the line with which a script reports a failed stage of a pipeline that has succeeded.
-pub const IGNORED_STAGE: &str = "splitbrain: ignored ";
 const BASH: [&str; 2] = ["bash", "-ec"];
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

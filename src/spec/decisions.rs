@@ -20,12 +20,9 @@ pub struct Decisions {
     /// `available` is only a default check, so the run passes without a CAP verdict.
     #[serde(skip_serializing_if = "Not::not")]
     pub advisory_available: bool,
-    /// `convergent` is only a default check, so the run passes on shards without replicas.
+    /// The workload does not require agreement itself, so the run passes if no run like it could compare the replicas.
     #[serde(skip_serializing_if = "Not::not")]
     pub advisory_convergent: bool,
-    /// `check` lists `durable` and no check of agreement, so a weak verdict does not require one.
-    #[serde(skip_serializing_if = "Not::not")]
-    pub omits_agreement: bool,
     /// Why a partition cannot be judged, and the fix.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub short_partition: Option<String>,
@@ -50,11 +47,16 @@ pub struct Decisions {
     /// The run continues until it has the evidence for each claim. False in the plans up to 37b4dee.
     #[serde(skip_serializing_if = "Not::not")]
     pub awaits_evidence: bool,
+    /// The run was planned to find lost writes and divergence whatever its checks, and a pass needs evidence for
+    /// each of its faults and operations. False in the plans up to 0.5.0.
+    #[serde(skip_serializing_if = "Not::not")]
+    pub covers_whole_run: bool,
     /// The run was planned with a check or limit on lost writes, and has the write-once keys that its type needs.
     /// False in the plans up to 0.3.0.
     #[serde(skip_serializing_if = "Not::not")]
     pub tracks_loss: bool,
-    /// Ordinary reads replace replica reads, which an external driver must know only for a check of agreement.
+    /// Ordinary reads replace replica reads, because the external driver may not know those. Only in the plans up to
+    /// 0.5.0.
     #[serde(skip_serializing_if = "Not::not")]
     pub ordinary_final_reads: bool,
     /// The target does not declare `primary: false`. False in the plans up to cf0bbec.
@@ -124,8 +126,8 @@ pub enum Adaptation {
 impl Decisions {
     /// Those that remain in a session, which has no schedule.
     pub fn of_session(&self) -> Decisions {
-        let Decisions { tracks_loss, ordinary_final_reads, .. } = *self;
-        Decisions { tracks_loss, ordinary_final_reads, ..Decisions::default() }
+        let Decisions { advisory_convergent, covers_whole_run, tracks_loss, .. } = *self;
+        Decisions { advisory_convergent, covers_whole_run, tracks_loss, ..Decisions::default() }
     }
 }
 

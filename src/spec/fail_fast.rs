@@ -50,7 +50,7 @@ pub fn is_incremental(workload: &WorkloadSpec) -> bool {
 
 /// Whether a violated model stops the run.
 pub fn is_armed(plan: &RunSpec) -> bool {
-    plan.fail_fast && lack(&plan.workload).is_none() && plan.workload.weak_verdict().is_none()
+    plan.fail_fast && lack(&plan.workload).is_none() && !plan.workload.may_violate_linearizability()
 }
 
 /// What the option does in this plan, if it is set.
@@ -62,6 +62,9 @@ pub fn note(plan: &RunSpec) -> Option<String> {
             format!("--fail-fast stops this run when the command fails{or}")
         }
         Some(kind) => format!("--fail-fast will not stop this run: `{kind}` allows stale reads"),
+        None if plan.workload.may_violate_linearizability() => {
+            "--fail-fast will not stop this run: it allows stale reads or lost writes".into()
+        }
         None if models.is_empty() => "--fail-fast has no check to apply".into(),
         None => format!("--fail-fast stops this run at the first violation of {models}"),
     })

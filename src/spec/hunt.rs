@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::{History, Time};
 
+use crate::RunSpec;
 use crate::workload::expect;
 use crate::workload::expect::Quantity::{Agreed, Lost, MadeUp};
-use crate::{Check, RunSpec};
 
 /// The nemesis event that records that the cluster recovered only after the load was lowered.
 pub const LIGHT_LOAD_MARK: &str = "recovered-under-light-load";
@@ -22,24 +22,13 @@ pub fn mode_flags(for_hunt: bool, fail_fast: bool) -> Vec<String> {
 pub fn comparison_limit(plan: &RunSpec) -> Option<Duration> {
     let workload = &plan.workload;
     let compares = plan.for_hunt
-        && workload.checks_agreement()
-        && !plan.may_diverge(workload.weak_verdict().is_some())
-        && workload.data_type.copies.is_some()
+        && plan.watches_agreement()
+        && !plan.may_diverge()
         && workload.clients > 0
         && expect::limits(&workload.expect)
             .all(|it| matches!(it.figure.quantity, Agreed | Lost | MadeUp))
         && plan.target.nodes.replicas().len() > 1;
     plan.settle_limit().filter(|_| compares)
-}
-
-/// Whether the final reads must poll the replicas. `linearizable` judges only the clients' reads, and a hunt
-/// reports nothing else about a run that passes.
-pub fn needs_replica_polls(plan: &RunSpec) -> bool {
-    let workload = &plan.workload;
-    !plan.for_hunt
-        || workload.checks != [Check::Linearizable]
-        || !workload.expect.is_empty()
-        || workload.weak_verdict().is_some()
 }
 
 /// When the cluster first recovered only under light load, if it did.

@@ -32,7 +32,7 @@ pub use behaviour::{Behaviour, word};
 pub use cap::{FAILOVER_ADVICE, LONGEST_PARTITION, operations_to_rate};
 pub use decisions::{Adaptation, Decisions, ReportFlags};
 pub use notes::{Note, NoteKind, NoteTally, PartKind, Severity};
-pub use overrides::{FailoverFlags, Override, Overrides};
+pub use overrides::{ConsentFlags, FailoverFlags, Override, Overrides};
 pub use replay::repeat_recorded;
 pub use request::{RunRequest, TargetRef, TargetSource, quoted};
 pub use run::RunSpec;

@@ -39,6 +39,7 @@ pub enum NoteKind {
     Fault,
     RejectedWrites,
     Errors,
+    /// Only in the results up to 0.5.0, like `DiscardedWrites`.
     UncheckedLoss,
     Untested,
     UnverifiedFault,

@@ -10,6 +10,7 @@ pub(crate) mod members;
 pub(crate) mod phase;
 pub(crate) mod phase_lines;
 pub mod phase_yaml;
+mod rule;
 pub mod script_yaml;
 pub(crate) mod soak;
 

@@ -17,6 +17,8 @@ run_files! {
     pub const PURPOSE = "purpose.json";
     /// The host, the versions, and how the run ended.
     pub const RECORD = "run.json";
+    /// The lines that the records had at the end of the run.
+    pub(super) const LINE_COUNTS = "line-counts.json";
     /// The controller's log.
     pub const LOG = "log";
     pub const SETUP_LOG = "setup.log";

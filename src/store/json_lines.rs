@@ -1,24 +1,31 @@
-//! Reads the files of a run that have one JSON record on each line.
+//! Reads the JSON files of a run strictly: most have one record on each line.
 
+use std::fs::File;
+use std::io::{self, BufRead, BufReader};
 use std::path::Path;
-use std::{fs, io};
 
 use serde::de::DeserializeOwned;
 
 use crate::{Ending, RunFolder};
 
-/// A line that is no record. It is the source of an [`io::Error`].
+/// Why a record of a run cannot be trusted. It is the source of an [`io::Error`].
 #[derive(Debug, thiserror::Error)]
-#[error("line {line} of {file} is damaged")]
-pub struct DamagedLine {
-    pub file: String,
-    pub line: usize,
+pub enum Damage {
+    #[error("line {line} of {file} is damaged")]
+    Line { file: String, line: usize },
+    #[error("{file} has {present} of its {recorded} lines")]
+    MissingLines { file: String, present: usize, recorded: usize },
 }
 
-impl DamagedLine {
-    /// The damaged line that this error reports, if it does.
-    pub fn of<'a>(error: &'a (dyn std::error::Error + 'static)) -> Option<&'a DamagedLine> {
+impl Damage {
+    /// The damage that this error reports, if it does.
+    pub fn of<'a>(error: &'a (dyn std::error::Error + 'static)) -> Option<&'a Damage> {
         error.downcast_ref::<io::Error>()?.get_ref()?.downcast_ref()
+    }
+
+    pub(crate) fn in_line(path: &Path, line: usize) -> io::Error {
+        let file = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        io::Error::new(io::ErrorKind::InvalidData, Damage::Line { file, line })
     }
 }
 
@@ -33,32 +40,40 @@ impl RunFolder {
 
     /// As [`lines`](Self::lines), for a path.
     pub fn lines_at<T: DeserializeOwned>(&self, path: &Path) -> io::Result<Vec<T>> {
-        let bytes = match fs::read(path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-            bytes => bytes?,
+        let mut records = Vec::new();
+        self.parse_lines(path, |text| serde_json::from_slice(text).map(|it| records.push(it)))?;
+        Ok(records)
+    }
+
+    /// As [`lines_at`](Self::lines_at), for a file that may not fit into memory.
+    #[doc(hidden)]
+    pub fn parse_lines(
+        &self,
+        path: &Path,
+        mut parse: impl FnMut(&[u8]) -> serde_json::Result<()>,
+    ) -> io::Result<()> {
+        let mut file = match File::open(path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+            file => BufReader::new(file?),
         };
         let is_complete = || self.record().is_ok_and(|it| it.ending == Some(Ending::Complete));
-        let mut records = Vec::new();
-        for (line, text) in (1..).zip(bytes.split_inclusive(|byte| *byte == b'\n')) {
-            match serde_json::from_slice(text) {
-                Ok(record) => records.push(record),
-                Err(_) if text.trim_ascii().is_empty() => {}
-                Err(_) if !text.ends_with(b"\n") && !is_complete() => {}
-                Err(_) => {
-                    let file = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-                    return Err(io::Error::new(
-                        io::ErrorKind::InvalidData,
-                        DamagedLine { file, line },
-                    ));
-                }
+        let (mut line, mut text) = (1, Vec::new());
+        while file.read_until(b'\n', &mut text)? > 0 {
+            let is_unreadable = !text.trim_ascii().is_empty() && parse(&text).is_err();
+            if is_unreadable && (text.ends_with(b"\n") || is_complete()) {
+                return Err(Damage::in_line(path, line));
             }
+            line += 1;
+            text.clear();
         }
-        Ok(records)
+        Ok(())
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use serde_json::json;
 
     use super::*;
@@ -72,7 +87,7 @@ mod tests {
         run.write_record(&crate::RunRecord { ending, ..serde_json::from_value(record).unwrap() })
             .unwrap();
         fs::write(run.file("a.jsonl"), text).unwrap();
-        run.lines("a.jsonl").map_err(|error| DamagedLine::of(&error).unwrap().to_string())
+        run.lines("a.jsonl").map_err(|error| Damage::of(&error).unwrap().to_string())
     }
 
     #[test]

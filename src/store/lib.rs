@@ -16,6 +16,7 @@ pub mod exit_rules;
 pub mod exits;
 mod files;
 mod json_lines;
+mod line_counts;
 mod messages;
 pub mod node_data;
 pub mod node_logs;
@@ -35,7 +36,7 @@ use std::path::{Path, PathBuf};
 
 pub use crash_points::CrashPoint;
 pub use files::*;
-pub use json_lines::DamagedLine;
+pub use json_lines::Damage;
 use nix::sys::statvfs::statvfs;
 pub use plans::{SecretValues, secret_values};
 use serde::de::DeserializeOwned;
@@ -51,7 +52,9 @@ use splitbrain_spec::RunSpec;
 pub use views::WORKLOADS;
 
 use crate::exits::Exits;
+use crate::node_logs::Logs;
 use crate::recovery::Recovery;
+use crate::rounds::RoundRecord;
 
 /// The scorecard of an audit.
 pub const AUDIT: &str = "audit.json";
@@ -278,6 +281,15 @@ impl RunFolder {
         self.path.join(LOG_TIMES)
     }
 
+    /// The logs of the nodes.
+    #[doc(hidden)]
+    pub fn logs(&self) -> io::Result<Logs> {
+        let sizes = if self.hides_logs { Vec::new() } else { self.lines(LOG_TIMES)? };
+        let round: Option<RoundRecord> = self.read_json_or_default(ROUND)?;
+        let logs = Logs::new(&self.nodes(), sizes);
+        Ok(if round.is_some_and(|it| it.is_legacy()) { logs.without_final_sizes() } else { logs })
+    }
+
     pub(crate) fn data(&self) -> PathBuf {
         self.path.join(DATA)
     }
@@ -412,7 +424,8 @@ impl RunFolder {
     }
 
     pub fn read_json<T: DeserializeOwned>(&self, name: &str) -> io::Result<T> {
-        Ok(serde_json::from_slice(&fs::read(self.file(name))?)?)
+        let path = self.file(name);
+        serde_json::from_slice(&fs::read(&path)?).map_err(|it| Damage::in_line(&path, it.line()))
     }
 
     /// For a file that only some runs have.

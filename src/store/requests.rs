@@ -1,12 +1,7 @@
 //! `requests.jsonl`: the requests and responses behind the operations of a history.
 
-use std::fs::File;
-use std::io::{self, BufRead, BufReader};
-
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
-
-use super::{REQUESTS, RunFolder};
 
 /// One line. An operation without retries and without exchanges has none.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,15 +37,4 @@ pub struct ExchangeRecord {
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
-}
-
-impl RunFolder {
-    /// Empty if the run recorded none.
-    #[doc(hidden)]
-    pub fn requests(&self) -> io::Result<Box<dyn BufRead>> {
-        match File::open(self.file(REQUESTS)) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Box::new(io::empty())),
-            file => Ok(Box::new(BufReader::new(file?))),
-        }
-    }
 }

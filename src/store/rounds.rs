@@ -12,7 +12,7 @@ use splitbrain_checkers::history::{Name, Time, Value};
 use splitbrain_spec::RunSpec;
 use splitbrain_workload::ledger::Entry;
 
-use super::{COMPRESSED_HISTORY, HISTORY, PLAN, RunFolder};
+use super::{COMPRESSED_HISTORY, HISTORY, PLAN, ROUND, RunFolder};
 
 pub const ROUNDS: &str = "rounds";
 
@@ -32,6 +32,17 @@ pub struct RoundRecord {
     /// The keys that recovery probes wrote after the final reads.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub probed_keys: BTreeSet<Name>,
+    /// `None` until it has ended, and in the runs up to 0.5.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub is_last: Option<bool>,
+}
+
+impl RoundRecord {
+    /// Whether it ended in a release up to 0.5.0. Its limits then apply to it alone, and its recorded log sizes may
+    /// include a line of the next round.
+    pub fn is_legacy(&self) -> bool {
+        self.is_last.is_none() && !self.length.is_zero()
+    }
 }
 
 /// In bytes.
@@ -104,6 +115,14 @@ impl RunFolder {
         let entries = fs::read_dir(self.path.join(ROUNDS)).into_iter().flatten().flatten();
         let rounds = entries.filter(|it| it.path().join(PLAN).is_file());
         rounds.filter_map(|it| it.file_name().to_str()?.parse().ok()).max().unwrap_or(0)
+    }
+
+    /// As [`last_round`](Self::last_round), but one more if that round says that it was not the last.
+    #[doc(hidden)]
+    pub fn least_rounds(&self) -> usize {
+        let last = self.last_round();
+        let record = self.round(last).read_json::<RoundRecord>(ROUND);
+        last + usize::from(record.is_ok_and(|it| it.is_last == Some(false)))
     }
 
     /// Writes a value per line, in one step.

@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 use std::fs;
+use std::ops::Range;
 
 /// The kernel's name for it, which has at most 15 bytes. `None` if it is gone.
 pub fn name(id: impl Display) -> Option<String> {
@@ -31,14 +32,20 @@ pub fn start_time(id: impl Display) -> Option<u64> {
     parse_start_time(&fs::read_to_string(format!("/proc/{id}/stat")).ok()?)
 }
 
-/// Field 22. The second one is the program's name in parentheses, which may hold any character.
 fn parse_start_time(stat: &str) -> Option<u64> {
-    let (_, rest) = stat.rsplit_once(')')?;
-    let fields: Vec<&str> = rest.split_whitespace().collect();
-    if matches!(*fields.first()?, "Z" | "X") {
-        return None;
-    }
-    fields.get(19)?.parse().ok()
+    let is_alive = !matches!(stat_field(stat, 3)?, "Z" | "X");
+    stat_field(stat, 22).filter(|_| is_alive)?.parse().ok()
+}
+
+/// The addresses of this process's arguments.
+pub fn own_arguments() -> Option<Range<usize>> {
+    let stat = fs::read_to_string("/proc/self/stat").ok()?;
+    Some(stat_field(&stat, 48)?.parse().ok()?..stat_field(&stat, 49)?.parse().ok()?)
+}
+
+/// By its number in proc_pid_stat(5), from 3. Field 2 is the program's name in parentheses, which may hold any character.
+fn stat_field(stat: &str, number: usize) -> Option<&str> {
+    stat.rsplit_once(')')?.1.split_whitespace().nth(number - 3)
 }
 
 #[cfg(test)]

@@ -13,8 +13,7 @@ impl DataType {
     }
 
     /// Whether an acknowledged operation leaves data that must survive a crash. A lock is only leased,
-    /// only the invariants of a SQL workload know what its tables must hold, and watchers see a lost
-    /// write as a gap.
+    /// and watchers see a lost write as a gap.
     pub fn stores_data(&self) -> bool {
         properties_of(self).stores_data
     }
@@ -65,7 +64,7 @@ mod tests {
         let names = |has: fn(&DataType) -> bool| {
             TYPES.iter().filter(|it| has(it)).map(|it| it.name).collect::<Vec<_>>().join(" ")
         };
-        assert_eq!(names(|it| !it.stores_data()), "watch lock sql echo");
+        assert_eq!(names(|it| !it.stores_data()), "watch lock echo");
         assert_eq!(names(DataType::overwrites), "register rw-register causal");
         assert_eq!(
             names(DataType::can_hide_loss),

@@ -37,7 +37,7 @@ matrix:
     workload: failover
     counterexample: stale reads at a deposed primary
   - { set: { read-concern: linearizable }, expect: CP, workload: failover, audit: true, guarantee: linearizable }
-  - { set: { write-concern: "1" }, expect: neither, workload: failover }
+  - { set: { write-concern: "1" }, expect: neither, loses: true, workload: failover }
   - { set: { read-concern: majority, read-preference: nearest }, expect: mixed, workload: failover }
   - { set: { isolation: snapshot }, promises: snapshot-isolation, called: read concern snapshot }
 needs:

@@ -22,7 +22,7 @@ claim:
   says: "AP: a cache shared by its members; the last write wins"
   vendor: "PA/EC; the last write wins"
 matrix:
-  - { expect: [AP, neither], workload: failover, vendor-default: true }
+  - { expect: [AP, neither], loses: true, workload: failover, vendor-default: true }
 needs:
   - program: olricd
     go:

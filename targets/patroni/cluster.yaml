@@ -19,7 +19,7 @@ claim:
   vendor: "a failover can lose commits, unless in synchronous mode"
 matrix:
   # Writes that the old leader acknowledges are lost.
-  - { expect: neither, workload: failover, vendor-default: true }
+  - { expect: neither, loses: true, workload: failover, vendor-default: true }
   # Commits that timed out are visible until the failover rolls them back.
   - { set: { synchronous-mode: "true" }, expect: neither, workload: failover, guarantee: durable }
 needs:

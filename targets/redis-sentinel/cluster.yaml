@@ -24,11 +24,11 @@ claim:
   says: "availability, as a cache"
   vendor: "asynchronous replication; acknowledged writes can be lost"
 matrix:
-  - { expect: neither, workload: register-replica-first, vendor-default: true }
-  - { set: { min-replicas: "1" }, expect: neither, workload: register-replica-first }
-  - { set: { wait: "1" }, expect: neither, workload: register-replica-first }
-  - { set: { wait: "1", min-replicas: "1" }, expect: neither, workload: register-replica-first }
-  - { set: { read: replica }, expect: neither, workload: register-replica-first }
+  - { expect: neither, loses: true, workload: register-replica-first, vendor-default: true }
+  - { set: { min-replicas: "1" }, expect: neither, loses: true, workload: register-replica-first }
+  - { set: { wait: "1" }, expect: neither, loses: true, workload: register-replica-first }
+  - { set: { wait: "1", min-replicas: "1" }, expect: neither, loses: true, workload: register-replica-first }
+  - { set: { read: replica }, expect: neither, loses: true, workload: register-replica-first }
 needs:
   - { program: redis-server, debian: redis-server }
   - { program: redis-cli, debian: redis-tools }

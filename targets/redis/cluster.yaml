@@ -25,10 +25,10 @@ claim:
   says: "CP: stops writes without a majority; elsewhere AP, as a cache"
   vendor: "asynchronous replication; acknowledged writes can be lost"
 matrix:
-  - { expect: neither, vendor-default: true }
-  - { set: { wait: "1" }, expect: neither }
-  - { set: { wait: "1", min-replicas: "1" }, expect: neither }
-  - { set: { read: replica }, expect: neither }
+  - { expect: neither, loses: true, vendor-default: true }
+  - { set: { wait: "1" }, expect: neither, loses: true }
+  - { set: { wait: "1", min-replicas: "1" }, expect: neither, loses: true }
+  - { set: { read: replica }, expect: neither, loses: true }
 hunt:
   stress: { aof-rewrite-size: 16kb }
 needs:

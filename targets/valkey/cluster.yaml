@@ -25,7 +25,7 @@ claim:
   says: "as Redis Cluster, of which it is a fork"
   vendor: "asynchronous replication; acknowledged writes can be lost"
 matrix:
-  - { expect: neither, vendor-default: true }
+  - { expect: neither, loses: true, vendor-default: true }
 hunt:
   stress: { aof-rewrite-size: 16kb }
 needs:

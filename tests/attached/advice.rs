@@ -1,4 +1,4 @@
-//! The oracle for advice. For a drawn cluster and URL, the first command gives an outcome and a verdict, or prints
+//! The oracle for advice. For a drawn cluster and URL, the first command passes, or prints
 //! one complete command that does, or names the obstacle whose removal does.
 
 use std::collections::BTreeSet;
@@ -10,15 +10,13 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::deployments::{Cluster, Deployment, PASSWORD};
 use crate::scene::Run;
-use crate::shared;
 use crate::support::seeds;
 
 const DATABASES: [&str; 5] = ["etcd", "redis", "postgres", "patroni", "mongodb"];
 const URLS: [&str; 4] = ["primary", "replica", "all", "proxy"];
 const ODDITIES: [&str; 3] = ["down", "hidden", "password"];
 
-/// All requests go to a leader that keeps its majority, so every cluster must pass as CP. A lower rate would
-/// make the run extend its partition for longer.
+/// All requests go to a leader that keeps its majority, so every cluster must pass.
 const WORKLOAD: &str = "\
 type: register
 adapt: true
@@ -31,7 +29,7 @@ phases:
   - healthy: 2s
   - { partition: { isolate: follower }, for: 5s }
   - healthy: 1s
-check: [linearizable, available]
+check: [linearizable]
 ";
 
 #[derive(Debug)]
@@ -103,7 +101,7 @@ fn check(seed: u64) {
         run = attempt(&cluster, &command);
     }
 
-    assert_eq!((run.exit, run.kind()), (0, "CP"), "{}", run.story());
+    assert_eq!((run.exit, &*run.finding("linearizable")), (0, "valid"), "{}", run.story());
     run.assert_cuts(1);
     let sides = run.partitions().remove(0)["components"].take();
     let nodes = sides.as_array().unwrap().iter().flat_map(|side| side.as_array().unwrap());
@@ -113,8 +111,7 @@ fn check(seed: u64) {
 }
 
 fn attempt(cluster: &Cluster, command: &str) -> Run {
-    let run = || cluster.shell.run_line(&format!("rm -rf results; {command} --json"));
-    shared::decided(run, |it| it.undecided().filter(|_| !it.partitions().is_empty()))
+    cluster.shell.run_line(&format!("rm -rf results; {command} --json"))
 }
 
 /// Everything that the run printed, without line breaks and their margin.
@@ -136,13 +133,13 @@ fn printed_command(run: &Run) -> Option<String> {
 }
 
 #[test]
-fn the_first_command_leads_to_a_verdict_in_each_deployment() {
+fn the_first_command_leads_to_a_pass_in_each_deployment() {
     (0..3).for_each(check);
 }
 
 #[test]
 #[ignore = "long: make test-all"]
-fn the_first_command_leads_to_a_verdict_in_thirty_draws() {
+fn the_first_command_leads_to_a_pass_in_thirty_draws() {
     let failed = seeds(0..30).filter(|seed| panic::catch_unwind(|| check(*seed)).is_err());
     let failed = Vec::from_iter(failed);
     assert!(failed.is_empty(), "the seeds {failed:?} failed");

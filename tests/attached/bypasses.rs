@@ -60,8 +60,10 @@ fn a_leader_that_keeps_writing_beside_a_shared_container_has_no_cap_verdict() {
         String::from_utf8(output.stdout).unwrap()
     };
     assert!(report().contains("witness"));
-    // Earlier releases did not record this file.
-    fs::remove_file(run.folder.join("bypasses.jsonl")).unwrap();
+    // Earlier releases did not record these files.
+    for file in ["bypasses.jsonl", "line-counts.json"] {
+        fs::remove_file(run.folder.join(file)).unwrap();
+    }
     assert!(!report().contains("witness"));
 }
 

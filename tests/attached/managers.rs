@@ -163,7 +163,7 @@ fn failing_writes_stop_only_a_run_that_requires_a_verdict() {
     shell.write("cluster.yaml", &format!("driver: redis-replication\naccess: local\n{nodes}"));
     let phases = ["healthy: 3s", "{ partition: { isolate: n2 }, for: 8s }", "healthy: 1s"];
     let workload = light(&phases) + "writes-per-key: 100000\n";
-    let run = shell.run(&workload, "-t cluster.yaml --expect CP");
+    let run = shell.run(&workload, "-t cluster.yaml --expect CP --failover=false");
     assert_eq!((run.exit, run.partitions().len()), (2, 0), "{}", run.story());
     assert!(reasons(&run).contains("writes got no usable response"), "{}", run.story());
     shell.run(&workload, "-t cluster.yaml").assert_cuts(1);

@@ -53,7 +53,7 @@ phases:
   - partition: { isolate: n3 }
     for: 90s
   - settle: 5s
-check: [linearizable, available]
+check: [linearizable]
 ";
 
 /// The same, and the node that is cut off stands still as well.
@@ -206,7 +206,9 @@ impl Run {
     pub fn latencies(&self, node: &str, from: &Value, to: &Value) -> Vec<u64> {
         let time = |value: &Value| value.as_u64().expect("a time");
         let (mut invoked, mut latencies) = (BTreeMap::new(), Vec::new());
-        for event in self.lines("history.jsonl").iter().filter(|event| event["node"] == node) {
+        // A node answers a replica read from its own copy, even in a partition.
+        let is_request = |event: &&Value| event["node"] == node && event["f"] != "replica-read";
+        for event in self.lines("history.jsonl").iter().filter(is_request) {
             let (process, now) = (event["process"].to_string(), time(&event["time"]));
             if event["type"] == "invoke" {
                 invoked.insert(process, now);

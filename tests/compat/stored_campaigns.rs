@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::hermetic::splitbrain;
 use crate::released::assert_keeps_names;
-use crate::stored_runs::{assert_exit, copy};
+use crate::stored_runs::{assert_exit, assert_unknown, copy};
 
 /// `report` must write the files `rewritten` again.
 fn assert_reopens(name: &str, directory: &str, exit: i32, rewritten: &[&str], page: &str) {
@@ -29,6 +29,18 @@ fn a_soak_opens_with_and_without_the_results_of_its_rounds() {
     let files = ["summary.json", "verdict.json", "junit.xml", "rounds.jsonl"];
     assert_reopens("a2de69f-soak", ".", 0, &files, "report.html");
     assert_reopens("a2de69f-soak", ".", 0, &files[..3], "report.html");
+}
+
+#[test]
+fn a_soak_without_its_last_round_is_unknown() {
+    let soak = copy("a2de69f-soak");
+    let path = soak.path().join("rounds/1/round.json");
+    let mut record: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+    record["is_last"] = false.into();
+    fs::write(path, record.to_string()).unwrap();
+    fs::remove_dir_all(soak.path().join("rounds/2")).unwrap();
+    fs::remove_file(soak.path().join("rounds.jsonl")).unwrap();
+    assert_unknown(&soak, "rounds/2 is missing");
 }
 
 #[test]

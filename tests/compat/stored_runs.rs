@@ -216,7 +216,7 @@ fn canaries_a_crash_an_outage_and_pods_keep_the_conclusions_of_their_release() {
 #[test]
 fn several_workloads_config_roles_and_a_cache_keep_the_conclusions_of_their_release() {
     assert_conclusions("cf0bbec-workloads", 0, &["workloads/counters", "workloads/registers"]);
-    for (name, exit) in [("config", 0), ("roles", 0), ("cache", 1)] {
+    for (name, exit) in [("config", 0), ("roles", 0), ("cache", 2)] {
         assert_conclusions(&format!("cf0bbec-{name}"), exit, &["."]);
     }
 }
@@ -248,7 +248,28 @@ fn assert_conclusions(name: &str, exit: i32, workloads: &[&str]) {
         if name == "cf0bbec-cache" {
             expected["recovery"]["time"] = json!({ "secs": 6, "nanos": 853_661_530 });
         }
-        let found = conclusions(&current);
+        let mut found = conclusions(&current);
+        // Every run now has these two checks, whatever it lists.
+        let had = |check: &Value| {
+            expected["checks"].as_array().unwrap().iter().any(|it| it[0] == check[0])
+        };
+        let is_implied = |check: &Value| check[0] == "durable" || check[0] == "eventual";
+        found["checks"].as_array_mut().unwrap().retain(|it| had(it) || !is_implied(it));
+        if expected["heals"].is_null() {
+            (found["agree"], found["heals"]) = (Value::Null, Value::Null);
+        }
+        // The limit on staleness now replaces `linearizable`, which leaves the undecided `available`.
+        if name == "cf0bbec-cache" {
+            expected["status"] = "unknown".into();
+            expected["reasons"] =
+                json!([["check", "available", "unknown"], ["verdict", "verdict", "unknown"]]);
+            expected["story"] = found["story"].clone();
+        }
+        // Its release did not look for lost writes, so it did not tell of the conflict in this run.
+        if name == "84dd4ce-canaries" {
+            assert_eq!(found["story"][3][0], "violation");
+            expected["story"] = found["story"].clone();
+        }
         correct_story(&mut expected["story"], &found["story"]);
         assert_eq!(found, expected, "{name}");
         let [current, released] = [current, released].map(|it| read_json(it, "summary.json"));
@@ -306,10 +327,58 @@ fn a_command_and_fail_fast_are_written_as_they_were_stored() {
 }
 
 #[test]
-fn a_damaged_record_makes_a_run_unknown_and_is_named() {
-    let run = stored_run("339dcce", Variant::SkipsAFault);
-    fs::write(run.path().join("bypasses.jsonl"), "{\"time\":1").unwrap();
+fn check_reaches_the_conclusion_of_the_run() {
+    for name in ["37b4dee-drop-hint", "37b4dee-gossip-lww", "37b4dee-quorum", "cf0bbec-config"] {
+        let run = copy(name);
+        splitbrain(run.path(), &["report", "."]);
+        let (summary, findings) =
+            (read_json(&run, "summary.json"), read_json(&run, "findings.json"));
+        let mut findings = findings.as_array().unwrap().iter();
+        let linearizable = findings.find(|it| it["check"] == "linearizable").unwrap();
+        for (model, holds) in [
+            ("cas-register", linearizable["result"] == "valid"),
+            ("eventual", summary["replicas"]["agree"] == true),
+        ] {
+            assert_exit(&run, &["check", "history.jsonl", "--model", model], i32::from(!holds));
+        }
+    }
+}
+
+#[test]
+fn check_ignores_the_mismatches_that_the_run_ignores() {
+    let run = copy("37b4dee-quorum");
+    let history = "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 1\n\
+                   0 :invoke :cas [1 2]\n0 :fail :cas [1 2] :mismatch\n";
+    for (file, exit) in [("history.jsonl", 0), ("another.txt", 1)] {
+        fs::write(run.path().join(file), history).unwrap();
+        assert_exit(&run, &["check", file, "--model", "cas-register"], exit);
+    }
+}
+
+/// Asserts that `report` is unknown, and prints this text.
+#[track_caller]
+pub fn assert_unknown(run: &TempDir, text: &str) {
     let output = splitbrain(run.path(), &["report", "."]);
-    let is_named = transcript(&output).contains("line 1 of bypasses.jsonl is damaged");
-    assert!(output.status.code() == Some(2) && is_named, "{}", transcript(&output));
+    let printed =
+        Vec::from_iter(transcript(&output).split_whitespace().map(String::from)).join(" ");
+    assert!(output.status.code() == Some(2) && printed.contains(text), "{}", transcript(&output));
+}
+
+#[test]
+fn a_truncated_log_makes_a_run_unknown_and_is_named() {
+    let run = copy("cf0bbec-config");
+    fs::write(run.path().join("nodes/n1/log"), "").unwrap();
+    assert_unknown(&run, "nodes/n1/log is truncated");
+}
+
+#[test]
+fn a_damaged_record_makes_a_run_unknown_and_is_named() {
+    for file in
+        ["bypasses.jsonl", "log-times.jsonl", "requests.jsonl", "overloads.json", "run.json"]
+    {
+        let run = copy("84dd4ce-canaries");
+        fs::write(run.path().join(file), "{\"time\":1").unwrap();
+        assert_unknown(&run, &format!("line 1 of {file} is damaged"));
+        assert_exit(&run, &["compare", ".", "."], 2);
+    }
 }

@@ -19,7 +19,7 @@ static ROW: LazyLock<Row> = LazyLock::new(|| sample::row(&[], &[], &[]));
 /// A run that fails although its verdict is expected is no success for `matrix`, `compare` or `audit`.
 pub fn assert_agreement(data: &RunData, summary: &Summary) {
     let (kind, mut data) = (data.verdict.kind, data.clone());
-    let run = Compared::of(&data, summary);
+    let run = Compared::of(&data);
     // The runs of a matrix expect no verdict.
     let suits_matrix =
         kind != Kind::Inconclusive || expect::verdicts(&data.plan.workload.expect).next().is_none();
@@ -36,7 +36,7 @@ pub fn assert_agreement(data: &RunData, summary: &Summary) {
     }
     assert_eq!(row.standing, Standing::Another, "{outcome:?}");
 
-    let passed = Compared { outcome: Status::Pass, if_expected: Status::Pass, ..run };
+    let passed = Compared { outcome: Status::Pass, ..run };
     assert_eq!(compare::exit([passed, run]), Exit::Invalid, "{outcome:?}");
 
     // An audit assumes its verdict in each run.

@@ -1,10 +1,9 @@
 //! Draws the workload as well as the store, and requires:
 //!
-//! 1. A store that loses acknowledged writes never passes, unless the workload allows that. The outcome of an erased
-//!    store then names the loss.
+//! 1. A store that loses acknowledged writes, or whose replicas stay different, fails unless the workload allows that
+//!    very thing by name. It then fails no check of that, and the outcome of a pass names what was allowed.
 //! 2. A correct store passes, unless `plan` has rejected the file or warned of the limit that is unknown.
 //! 3. A further check, a tighter limit or a written default never turns another outcome into a pass.
-//! 4. Diverged replicas never pass an assumed verdict, unless the workload opts out. The outcome then names them.
 //!
 //! All draws run before the test fails. It then lists each disagreement, and keeps the recordings.
 
@@ -22,7 +21,7 @@ use futures::FutureExt;
 use ledger::{Design, Flaw, Ledger};
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
-use splitbrain_analysis::{Reason, RunData, Status, Workloads, warnings};
+use splitbrain_analysis::{Reason, RunData, Source, Status, Workloads, warnings};
 use splitbrain_plan::outlook::outlook;
 use splitbrain_spec::waits::RunTime;
 use splitbrain_spec::{RunRequest, RunSpec};
@@ -74,22 +73,25 @@ struct Judged {
 
 impl Judged {
     fn disagreement(&self, workload: &file::Workload, flaw: Flaw) -> Option<Disagreement> {
-        let must_fail = workload.allowed_loss(flaw).is_some_and(|allowed| {
-            self.lost >= allowed + if flaw == Flaw::Erases { 1 } else { NOTICEABLE }
-        });
-        let is_assumed = workload.assumes_verdict() && self.diverged >= NOTICEABLE;
-        let must_fail = must_fail || is_assumed && !workload.allows_divergence();
-        let hides_divergence = is_assumed && !self.data.outcome.headline.contains("diverged");
+        let (outcome, allowed) = (&self.data.outcome, workload.allowed_loss());
+        let noticeable = if flaw == Flaw::Erases { 1 } else { NOTICEABLE };
+        let has_diverged = self.diverged >= NOTICEABLE;
+        let must_fail = allowed.is_some_and(|it| self.lost >= it + noticeable)
+            || has_diverged && !workload.allows_divergence();
         let must_pass = flaw == Flaw::None && !workload.has_tight_limit();
-        let hides_erasure = flaw == Flaw::Erases
-            && self.lost > 0
-            && workload.allowed_loss(flaw).is_none()
-            && !self.data.outcome.headline.contains("lost");
-        match self.data.outcome.status {
-            Status::Pass if must_fail || hides_erasure || hides_divergence => {
-                Some(Disagreement::FalsePass)
-            }
-            Status::Fail if must_pass => Some(Disagreement::FalseAlarm),
+        let fails =
+            |name| outcome.reason(Source::Check, name).is_some_and(|it| it.status == Status::Fail);
+        // No limit counts an undone remove.
+        let is_counted = self.data.durability.undone_removes.is_empty();
+        let ignores_allowance = allowed.is_none_or(|it| it > 0 && is_counted) && fails("durable")
+            || workload.allows_divergence() && flaw == Flaw::Diverges && fails("eventual");
+        let is_shown =
+            |check| self.data.result_named(check).is_some_and(|it| it.validity.is_invalid());
+        let hides_allowance = is_shown("durable") && !outcome.headline.contains("allowed")
+            || has_diverged && !outcome.headline.contains("diverged");
+        match outcome.status {
+            Status::Pass if must_fail || hides_allowance => Some(Disagreement::FalsePass),
+            Status::Fail if must_pass || ignores_allowance => Some(Disagreement::FalseAlarm),
             Status::Unknown if must_fail || must_pass && !self.was_foreseen() => {
                 Some(Disagreement::NeedlessUnknown)
             }
@@ -127,7 +129,7 @@ struct Draw {
     design: Design,
     /// Whether the store has lost an acknowledged write.
     has_lost: bool,
-    /// Whether its replicas have diverged under an assumed verdict.
+    /// Whether its replicas have diverged.
     has_diverged: bool,
     /// Of the runs so far.
     recordings: Vec<Recording>,
@@ -163,8 +165,7 @@ impl Draw {
     async fn verify(&mut self, file: &File, random: &mut impl Rng) -> Result<(), Finding> {
         let judged = self.play(file).await?;
         self.has_lost = judged.iter().any(|it| it.lost > 0);
-        let mut runs = judged.iter().zip(&file.workloads);
-        self.has_diverged = runs.any(|(run, it)| run.diverged > 0 && it.assumes_verdict());
+        self.has_diverged = judged.iter().any(|it| it.diverged > 0);
         let flaw = self.design.flaw;
         for (run, workload) in judged.iter().zip(&file.workloads) {
             if let Some(kind) = run.disagreement(workload, flaw) {
@@ -222,7 +223,7 @@ async fn drawn_workloads_get_the_right_outcomes() {
     }
     let (draws, mut is_tolerated) = (seeds.count(), true);
     println!("{lossy} of {draws} stores lost acknowledged writes");
-    println!("{diverged} of {draws} stores diverged under an assumed verdict");
+    println!("{diverged} of {draws} stores diverged");
     for (kind, percent) in Disagreement::TOLERATED {
         let found = kinds.iter().filter(|it| **it == kind).count();
         println!("{kind:?}: {found} of {draws} draws");

@@ -101,7 +101,15 @@ impl ApCase {
         let keys = if self.has_fixed_keys { "" } else { "writes-per-key: 8" };
         let expected = Vec::from_iter(verdict.into_iter().chain(self.has_limit.then_some(LIMIT)));
         let expect = if expected.is_empty() { "" } else { &format!("expect: {expected:?}") };
-        format!("type: {object}\nclients: 1\nkeys: 4\n{keys}\n{claim}\n{expect}\nphases: {phases}")
+        // These merges discard updates that have no rival, which the workload has to allow.
+        let discards = matches!(
+            (self.store.object, self.store.merge),
+            (Object::Set, Merge::Version) | (Object::Set | Object::Counter, Merge::WholeObject)
+        );
+        let loses = discards && (self.store.flaw.is_none() || self.declares_divergence);
+        format!(
+            "type: {object}\nclients: 1\nkeys: 4\n{keys}\n{claim}\n{expect}\nloses: {loses}\nphases: {phases}"
+        )
     }
 
     fn phases(&self) -> String {
@@ -168,7 +176,7 @@ fn with_flaw(flaw: Flaw, case: ApCase) -> impl Iterator<Item = ApCase> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_store_that_loses_only_conflicts_passes() {
+async fn a_store_that_loses_only_what_is_allowed_passes() {
     let case = |object, merge| ApCase {
         store: Gossip { object, merge, ..Gossip::default() },
         expects_ap: (object, merge) == (Object::Register, Merge::Version),

@@ -87,11 +87,11 @@ impl ShardCase {
             )
         };
         let claim = match self.store.lag.is_zero() && self.store.flaw.is_none() {
-            _ if self.verdict().is_some() => "check: [linearizable, available]",
+            _ if self.verdict().is_some() => "",
             true => "check: [linearizable, convergent]",
-            // No verdict excuses `convergent` from the loss of the writes that a crashed leader had not replicated.
+            // A crashed leader loses the writes that it had not replicated.
             false if self.store.flaw.is_none() && self.fault.starts_with("kill") => {
-                "check: [linearizable, eventual]\nassume: neither"
+                "check: [linearizable, eventual]\nassume: neither\nloses: true"
             }
             false => "check: [linearizable, convergent]\nassume: neither",
         };

@@ -119,8 +119,7 @@ const ALLOWED: &[(&str, Sabotage, &str)] = &[
     ("stock", AppliesTwice, "the invariant forbids overselling, not selling too little"),
     ("log", ServesStaleData, "a poll may return a prefix of the log"),
     ("bank", ServesStaleData, "an old snapshot has the right total"),
-    ("g-counter", InventsAValue, "only the final reads count"),
-    ("pn-counter", InventsAValue, "only the final reads count"),
+    ("causal", LosesOneWrite, "under a weaker model, a write may lose to another of its register"),
     ("g-counter", ServesStaleData, "only the final reads count"),
     ("pn-counter", ServesStaleData, "only the final reads count"),
     ("ids", InventsAValue, "any value that was not issued before is a valid ID"),
@@ -170,7 +169,7 @@ async fn mistake((data_type, native, fault, sabotage): Cell) -> Option<String> {
         LosesEverything | LosesTail if fault == Fault::Kill => lost(&data) > Some(0),
         _ => true,
     };
-    let verdict = wrongly_excused(&data, fault, sabotage);
+    let verdict = wrongly_excused(&data, sabotage);
     (!is_expected || !is_counted || verdict.is_some()).then(|| {
         let (name, lost) = (data_type.name, lost(&data));
         format!("{name}, {fault:?}, {sabotage:?}: lost {lost:?}, {verdict:?}, {:?}", data.outcome)
@@ -178,7 +177,7 @@ async fn mistake((data_type, native, fault, sabotage): Cell) -> Option<String> {
 }
 
 /// Decides the run again with each verdict, both expected and observed. Returns the first wrong outcome.
-fn wrongly_excused(data: &RunData, fault: Fault, sabotage: Sabotage) -> Option<(Kind, Outcome)> {
+fn wrongly_excused(data: &RunData, sabotage: Sabotage) -> Option<(Kind, Outcome)> {
     let data_type = data.plan.workload.data_type;
     let is_implied = match sabotage {
         // A stale response also denies a `cas` that took effect, or drops a dequeued item.
@@ -186,9 +185,7 @@ fn wrongly_excused(data: &RunData, fault: Fault, sabotage: Sabotage) -> Option<(
             !keeps_denied_write(&data.history.operations)
         }
         ServesStaleData => ["set", "counter", "lock"].contains(&data_type.name),
-        LosesEverything | LosesTail | LosesOneWrite => {
-            matches!(fault, Fault::Partition | Fault::Pause) || !data_type.stores_data()
-        }
+        LosesEverything | LosesTail | LosesOneWrite => !data_type.stores_data(),
         // Both sides of a partition may grant a lock with any token.
         InventsAValue | DiscardsWrites => data_type.is_held(),
         _ => false,
@@ -198,13 +195,7 @@ fn wrongly_excused(data: &RunData, fault: Fault, sabotage: Sabotage) -> Option<(
     Kind::ALL.into_iter().filter(|_| data_type.is_one_copy).find_map(|kind| {
         (again.verdict.kind, again.plan.workload.expect) = (kind, vec![Expectation::Verdict(kind)]);
         let outcome = splitbrain_analysis::synthetic::outcome(&again);
-        // The store has one copy, so no conflict explains its losses.
-        let needs_conflict =
-            kind == Kind::AP && data_type.copies.is_some() && sabotage != ServesStaleData;
-        // Nor does a rollback explain the loss of what both replicas have returned.
-        let was_replicated = sabotage == LosesEverything && data.plan.has_canaries();
-        let is_excused =
-            is_implied && WEAK_VERDICTS.contains(&kind) && !needs_conflict && !was_replicated;
+        let is_excused = is_implied && WEAK_VERDICTS.contains(&kind);
         let must_pass = sabotage.must_pass(data_type.name) || is_excused;
         ((outcome.status == Status::Pass) != must_pass).then_some((kind, outcome))
     })
@@ -256,14 +247,11 @@ async fn types_built_on_compare_and_set_show_loss_and_conflicts_too() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn loss_is_a_warning_beside_the_users_own_checks() {
+async fn a_loss_fails_the_run_beside_the_users_own_checks() {
     let registers = DataType::find("rw-register").unwrap();
     let plan = plan(registers, Fault::Partition, "check: [{ isolation: read-committed }]");
-    let data = run(&plan, registers, LosesEverything).await;
-    assert_eq!(data.outcome.status, Status::Pass, "{:?}", data.outcome);
-    assert!(warnings(&data)[0].contains("acknowledged writes lost"), "{:?}", warnings(&data));
-    let headline = &data.outcome.headline;
-    assert!(headline.ends_with("writes lost") && !headline.contains("no violations"), "{headline}");
+    let outcome = run(&plan, registers, LosesEverything).await.outcome;
+    assert_eq!((outcome.status, &*outcome.label), (Status::Fail, "writes lost"), "{outcome:?}");
     assert!(warnings(&run(&plan, registers, Nothing).await).is_empty());
 }
 
@@ -377,11 +365,11 @@ async fn convergent_needs_the_evidence_of_durable() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_pass_without_a_check_of_loss_names_an_erased_store() {
-    let plan = plan(&REGISTER, Fault::Kill, "keys: 1\ncheck: [eventual]");
+async fn a_pass_names_the_loss_that_it_allows() {
+    let plan = plan(&REGISTER, Fault::Kill, "keys: 1\ncheck: [eventual]\nloses: true");
     let outcome = run(&plan, &REGISTER, LosesEverything).await.outcome;
     assert_eq!(outcome.status, Status::Pass, "{outcome:?}");
-    assert!(outcome.headline.ends_with("writes lost"), "{outcome:?}");
+    assert!(outcome.headline.contains("; allowed: at least "), "{outcome:?}");
     assert!(run(&plan, &REGISTER, Nothing).await.outcome.headline.starts_with("no violations"));
 }
 

@@ -243,7 +243,7 @@ async fn a_verdict_gets_the_partition_that_it_requires() {
 
 #[tokio::test(start_paused = true)]
 async fn a_latency_limit_lengthens_only_the_phase_before_the_faults() {
-    Scenario::new(&[PARTITION], &format!("{LIGHT}\nexpect: [p99<1s]"))
+    Scenario::new(&[PARTITION], &format!("{LIGHT}\nexpect: [p99(before-faults)<1s]"))
         .assert_fixed_by(":2: change `healthy: 3s`")
         .await;
 }

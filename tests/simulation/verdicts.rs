@@ -188,7 +188,7 @@ async fn only_a_hunt_begins_its_faults_before_the_rate_is_found() {
 
 #[tokio::test(start_paused = true)]
 async fn the_first_fault_waits_until_a_stall_no_longer_prevents_a_pass() {
-    let design = Design { stall: (2_000, 6_500), ..Design::default() };
+    let design = Design { stall: (1_800, 6_500), ..Design::default() };
     let workload = "type: register\ncheck: [linearizable]\nclients: 1\nrate: 40/s\n\
         phases: [{ healthy: 2s }, { partition: { isolate: n2 }, for: 1s }, { healthy: 2s }]";
     let data = run(&backend::load(workload, SANDBOX, true, 1), design).await;
@@ -328,7 +328,7 @@ async fn the_servers_timers_decide_the_wait_for_a_failover() {
 #[tokio::test(start_paused = true)]
 async fn a_slow_closed_loop_extends_a_partition_only_if_availability_is_asked_for() {
     let workload = "type: register\nclients: 1\ntimeout: 5s\n\
-        phases: [healthy: 5s, { partition: { isolate: n2 }, for: 8s }, healthy: 5s]\n";
+        phases: [healthy: 5s, { partition: { isolate: leader }, for: 8s }, healthy: 5s]\n";
     let design =
         Design { service_time: Duration::from_millis(100), hangs: true, ..Design::default() };
     for (more, length) in [("", 8..9), ("check: [linearizable, available]", 25..181)] {

@@ -22,7 +22,7 @@ fn a_partition_that_is_too_short_gets_a_warning() {
     let workload = scene.file(
         "short.yaml",
         "type: register\nclients: 1\nrate: 10/s\ncheck: [linearizable, available]\n\
-         phases: [{ healthy: 1s }, { partition: { isolate: n1 }, for: 4s }, { healthy: 1s }]\n",
+         phases: [{ healthy: 1s }, { partition: { isolate: leader }, for: 4s }, { healthy: 1s }]\n",
     );
     for more in [&[][..], &["--expect", "CP"], &["--time", "7s"]] {
         let (exit, stderr) = plan(&[&[&*workload, "--target", "reference"], more].concat());

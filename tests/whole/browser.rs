@@ -31,7 +31,7 @@ phases:
     for: 4s
   - healthy: 1s
   - settle: 2s
-check: [linearizable, convergent, available]
+check: [linearizable, convergent]
 ";
 
 /// Presses `n`, then counts the colours of each chart, and says whether values can be read while the

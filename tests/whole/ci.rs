@@ -16,8 +16,9 @@ fn say(arguments: &[&str]) -> (i32, String) {
 #[test]
 fn a_run_keeps_to_limits_and_is_compared_with_another() {
     let scene = Scene::new();
-    let expected = workload(&PHASES).replace("convergent]", "convergent, available]")
-        + "expect: [CP, writes-back<60s, lost=0]\n";
+    let expected =
+        workload(&PHASES).replace("convergent]", "convergent, available]").replace("n3", "leader")
+            + "expect: [CP, writes-back<60s, lost=0]\n";
     let workload = scene.file("expected.yaml", &expected);
     let more = ["--set", "mode=majority", "--expect", "available(majority)>=50%"];
     let run = run_until_decided(&scene.results(), &workload, "reference", &more);

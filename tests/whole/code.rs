@@ -277,3 +277,96 @@ fn a_slow_import_is_no_outage() {
     );
     expect(&scene, &[&workload(&scene, "type: ids\ncode: a.py")], 0, &[]);
 }
+
+/// A correct counter, with a flaw that starts after the trial.
+const FLAWED: &str = r#"
+import itertools, os
+FLAW, calls = os.environ["FLAW"], itertools.count()
+def path(name): return f"{os.environ['SHARED']}/{name}"
+if FLAW == "exclusive": open(path("port"), "x").close()
+def add(_, key, amount):
+    with open(path(key), "a") as file: file.write("+" * amount)
+def read(_, key):
+    call = next(calls)
+    if FLAW == "raises" and call > 5 and call % 5: raise KeyError(key)
+    total = os.path.getsize(path(key)) if os.path.exists(path(key)) else 0
+    return f"{total}#?!" if FLAW == "damages" and call == 20 else total
+"#;
+
+#[test]
+fn a_flaw_that_hides_results_from_the_checks_does_not_pass() {
+    for (flaw, code, texts) in [
+        ("raises", 2, &["no fault was injected", "calls of `read` got no usable response"][..]),
+        ("damages", 1, &["damaged value", "#?!"]),
+        ("exclusive", 2, &["a second process of a.py did not start"]),
+    ] {
+        let scene = Scene::new();
+        scene.file("a.py", FLAWED);
+        let fields = format!(
+            "type: counter\ncode: a.py\nenv: {{ FLAW: {flaw} }}\noperations: {{ add: 1, read: 1 }}"
+        );
+        let file = workload(&scene, &fields);
+        let with_fault = text(&scene.path().join("commands.yaml"))
+            .replace("2s, settle", "3s, { pause: n1, for: 500ms }, healthy: 1s, settle");
+        scene.file("commands.yaml", &with_fault);
+        expect(&scene, &[&file], code, texts);
+    }
+}
+
+#[test]
+fn an_invariant_that_raises_an_assertion_does_not_pass() {
+    let scene = Scene::new();
+    let source = "import itertools\ncalls = itertools.count()\ndef book(_): pass\n\
+        def sane(_):\n assert next(calls) != 5, 'oversold'\n return []";
+    scene.file("a.py", source);
+    let fields = "code: a.py\nfunctions: [book]\ninvariants: [sane]\n\
+        operations: { transaction: 1, invariant: 1 }";
+    expect(&scene, &[&workload(&scene, fields)], 2, &["sane failed with `raised AssertionError"]);
+}
+
+/// Keeps a list for each key in a file.
+const IN_FILES: &str = r#"
+import fcntl, itertools, json, os
+from contextlib import contextmanager
+calls = itertools.count()
+@contextmanager
+def stored(key):
+    with open(f"{os.environ['SHARED']}/{key}", "a+") as file:
+        fcntl.flock(file, fcntl.LOCK_EX)
+        file.seek(0)
+        items = json.loads(file.read() or "[]")
+        yield items
+        file.truncate(0)
+        json.dump(items, file)
+"#;
+
+#[test]
+fn an_allowed_loss_allows_nothing_else() {
+    let register = |wrong: &str| {
+        format!(
+            "def write(_, key, value):\n with stored(key) as items: items.append(value)\n\
+             def read(_, key):\n if next(calls) == 12: return {wrong}\n \
+             with stored(key) as items: return items[-1] if items else None"
+        )
+    };
+    let set = "def add(_, key, element):\n with stored(key) as items: items.append(element)\n\
+        def remove(_, key, element):\n with stored(key) as items:\n  \
+        if next(calls) < 3 and element in items: items.remove(element)\n\
+        def read(_, key):\n with stored(key) as items: return list(set(items))";
+    let queue = "def enqueue(_, key, item):\n call = next(calls)\n \
+        with stored(key) as items: items.extend([item] * {6: 0, 8: 2}.get(call, 1))\n\
+        def dequeue(_, key):\n with stored(key) as items: return items.pop(0) if items else None";
+    let (registers, sets) = ("type: register\ncheck: [durable]", "type: set\nkeys: 1");
+    for (source, fields, code, text) in [
+        (&*register("987654"), format!("{registers}\nloses: true"), 1, "of unwritten values"),
+        (&register("'4#?!'"), format!("{registers}\nexpect: [lost<5]"), 1, "damaged value"),
+        (set, format!("{sets}\nexpect: [lost<500]"), 1, "came back"),
+        (set, format!("{sets}\nloses: true"), 0, "came back"),
+        (queue, "type: queue\ncheck: [total-queue]\nloses: true".into(), 1, "duplicated"),
+        (queue, "type: queue\ncheck: [at-least-once]\nloses: true".into(), 0, "allowed:"),
+    ] {
+        let scene = Scene::new();
+        scene.file("a.py", &format!("{IN_FILES}{source}"));
+        expect(&scene, &[&workload(&scene, &format!("code: a.py\n{fields}"))], code, &[text]);
+    }
+}

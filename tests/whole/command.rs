@@ -127,6 +127,22 @@ fn an_early_exit_is_unknown_and_an_error_or_a_hang_fails() {
 }
 
 #[test]
+fn a_command_that_misses_a_fault_or_leaves_the_nodes_to_the_clients_is_unknown() {
+    let scene = Scene::new();
+    let phases = "[healthy: 1s, { pause: n1, for: 2s }, healthy: 3s, { pause: n2, for: 500ms }, healthy: 1s]";
+    let faults = scene.file("faults.yaml", &format!("type: register\nphases: {phases}\n"));
+    let early = "curl -s --noproxy '*' $SPLITBRAIN_N3; \
+        until splitbrain status | grep -q pause; do sleep 0.1; done; sleep 0.5";
+    let idle = "until [ -e $SPLITBRAIN_DONE ]; do sleep 0.1; done";
+    for (script, summary) in [(early, "saw only 1 of 2 faults"), (idle, "sent no packet")] {
+        let script = script.replace("splitbrain", "$SPLITBRAIN_EXECUTABLE");
+        let mut started = start(&scene, &[&faults, "--", "sh", "-c", &script]);
+        assert_eq!(started.end(), 2, "{}{}", started.stdout(), started.stderr());
+        assert!(text(&started.run().join("findings.json")).contains(summary));
+    }
+}
+
+#[test]
 fn a_failed_command_does_not_wait_for_the_end_of_the_first_phase() {
     let scene = Scene::new();
     let phases = "[{ healthy: 10m }, { pause: n1, for: 1s }]";

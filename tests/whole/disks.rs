@@ -171,6 +171,20 @@ fn a_power_cut_that_misses_the_data_is_unverified() {
 }
 
 #[test]
+fn syncfs_makes_data_durable_only_on_its_own_file_system() {
+    for (directory, exit) in [(".", 0), ("/tmp", 1)] {
+        let scene = Scene::new();
+        let replacement = format!(
+            "import ctypes, os\nos.fsync = lambda _: ctypes.CDLL(None).syncfs(directory)\n\
+             directory = os.open('{directory}', os.O_RDONLY)\n"
+        );
+        scene.file("sitecustomize.py", &replacement);
+        let run = run_durable_store(&scene, "export PYTHONPATH={target-dir}", "power-cut: all");
+        assert_eq!(run.exit, exit, "{}", run.story());
+    }
+}
+
+#[test]
 fn logs_pid_files_and_unsynced_bootstrap_files_do_not_prevent_a_pass() {
     let scene = Scene::new();
     let prelude = "sleep 0.5; [ -e id ] || echo 7 >id; grep -q 7 id || exit 1; \

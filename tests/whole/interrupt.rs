@@ -17,7 +17,7 @@ const PHASES: [&str; 3] =
 fn an_interrupt_heals_and_checks_what_there_is() {
     let scene = Scene::new();
     let workload = scene.workload(&PHASES);
-    let expected = ["--expect", "CP", "--json"];
+    let expected = ["--expect", "CP", "--failover=false", "--json"];
     let mut run =
         scene.start(&[&["run", &workload, "--target", "reference"], &expected[..]].concat());
     run.until_nemesis("partition");
@@ -66,7 +66,7 @@ fn assert_reports(run: &Path) {
     assert_eq!(record["ended"], "interrupted", "{record:#}");
     let findings: Value = serde_json::from_str(&text(&run.join("findings.json"))).unwrap();
     let findings = findings.as_array().unwrap();
-    assert_eq!(findings.len(), 3, "linearizable, convergent and error-free");
+    assert_eq!(findings.len(), 4, "linearizable, convergent, durable and error-free");
     for finding in findings {
         assert_eq!(finding["result"], "valid", "{finding:#}");
     }

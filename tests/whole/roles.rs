@@ -44,6 +44,8 @@ fn zookeeper_observers_make_no_majority() {
     let target = r#"
 extends: zookeeper
 nodes: 5
+# The partition names its nodes, so it may spare the leader.
+failover: false
 settings: { read: confirmed }
 start: sed -i '/^server.[45]=/s/$/:observer/' zoo.cfg; {inherited}
 "#;

@@ -206,6 +206,6 @@ fn a_piped_test_fails_the_run_and_its_secrets_are_masked() {
     scene.file("store.yaml", TARGET);
     scene.file("test.sh", "echo \"cannot log in with $1\"; exit 3");
     let yaml = "target: store.yaml\nphases: [healthy: 500ms, { pause: n1, for: 500ms }, healthy: 1s]\n\
-        command: password=Hush4711; sh test.sh $password | tee /dev/null";
+        command: password=Hush4711; sh test.sh $password | grep -v DEBUG";
     expect(&scene, &[&scene.file("piped.yaml", yaml)], 1, &["code 3", "cannot log in with ***"]);
 }

@@ -93,6 +93,7 @@ fn assert_payments_are_judged(target: &str) {
     let scene = Scene::new();
     let correct = run_text(&scene, payments(), target);
     assert_eq!(correct.exit, 0, "{}", correct.story());
+    assert!(correct.summary("durable").starts_with("no loss"), "{}", correct.story());
     let broken = run_text(&scene, &payments().replace(" AND version = :version", ""), target);
     assert_eq!(broken.exit, 1, "{}", broken.story());
     assert!(broken.witness("invariants").contains("(balances=1"), "{}", broken.story());
@@ -330,4 +331,44 @@ fn postgres_collisions_spare_correct_transactions() {
 fn mariadb_collisions_expose_only_check_then_insert() {
     assert_sign_ups("mariadb", "read-committed", "SELECT 1", 1);
     assert_correct_sign_ups_pass("mariadb");
+}
+
+/// With the server option `lax`, a power cut discards the last commits, which violates no invariant.
+fn assert_lost_commits_fail(target: &str, lax: &str) {
+    let workload = "\
+type: sql
+nodes: 1
+config: { OPTIONS }
+rate: 30/s
+setup: CREATE TABLE orders (id bigint PRIMARY KEY, amount int NOT NULL)
+transactions:
+  order:
+    parameters: { id: unique, amount: 1..9 }
+    statements: INSERT INTO orders VALUES (:id, :amount)
+invariants:
+  positive: SELECT id FROM orders WHERE amount <= 0
+phases: [healthy: 3s, { power-cut: all, for: 1s }, healthy: 3s, settle: 3s]
+";
+    let scene = Scene::new();
+    let run = run_text(&scene, &workload.replace("OPTIONS", lax), target);
+    assert!(run.exit == 1 && run.violations("durable") > 0, "{}", run.story());
+    assert_eq!(run.violations("recovers"), 0, "{}", run.story());
+}
+
+#[test]
+fn postgres_loses_asynchronous_commits() {
+    assert_lost_commits_fail("postgres", "synchronous_commit: 'off'");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn postgres_that_loses_the_table_of_the_probes_has_no_outage() {
+    assert_lost_commits_fail("postgres", "synchronous_commit: 'off', wal_writer_delay: 10s");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn mariadb_loses_unflushed_commits() {
+    let lax = "innodb-flush-log-at-trx-commit: 0, innodb-flush-log-at-timeout: 60";
+    assert_lost_commits_fail("mariadb", lax);
 }

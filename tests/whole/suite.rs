@@ -161,7 +161,7 @@ fn no_file_is_left_out_or_rejected_without_advice() {
         ("b.yaml", "extends: a.yaml\nconfig: { a: b }", 254, "Only targets can be extended"),
         ("b.yaml", "- { model: item }", 254, "`_b.yaml`"),
         ("b.yaml", "kind: Service\n---\nkind: Pod", 254, "`_b.yaml`"),
-        ("b.yaml", &format!("{WORKLOAD}known-failure: durable"), 254, "not a check or a limit"),
+        ("b.yaml", &format!("{WORKLOAD}known-failure: sequential"), 254, "not a check or a limit"),
         ("b.yaml", &format!("{WORKLOAD}expect: fail"), 254, "`known-failure: linearizable`"),
         ("b.json", r#"{"phases": []}"#, 0, "b.json has `phases`, but is not run"),
     ] {

@@ -21,3 +21,4 @@ phases:
   - { admin: repair, node: n1, for: 1s }
   - settle: 30s
 check: [convergent, durable]
+diverges: false                       # the recipe would allow it with this grace period

@@ -1,4 +1,4 @@
-//! Annotations whose values contradict the type `ok`, such as `"applied": false` or `"code": 409`.
+//! Annotations whose values may contradict the type `ok`, such as `"applied": false` or `"errno": 110`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -57,18 +57,26 @@ pub(in crate::format) fn status_of_word(word: &str) -> Option<Status> {
     })
 }
 
+/// Whether a field has this value if nothing was assigned to it.
+fn is_blank(value: &Value) -> bool {
+    match value {
+        Value::Nil | Value::Int(0) => true,
+        Value::Text(text) => text.is_empty(),
+        _ => false,
+    }
+}
+
 impl Results {
     pub fn observe(&mut self, value: &Value, entry: &Entry) {
         if let Value::Int(number) = value {
             self.is_quantity |= !matches!(number, i64::MIN..=1 | 200..=204 | 400..=431 | 500..=511);
         }
         match entry.kind {
-            _ if self.is_quantity || matches!(value, Value::List(_)) => {}
             Kind::Invoke if self.invocations.len() < 2 => {
                 _ = self.invocations.insert(value.clone())
             }
             Kind::Ok if self.invocations.len() < 2 => {
-                let has_output = entry.value != Value::Nil && returns_value(entry.f.as_str());
+                let has_output = !is_blank(&entry.value) && returns_value(entry.f.as_str());
                 let first = Occurrences { line: entry.line as usize, count: 1, has_output };
                 self.add((value.clone(), entry.f.clone()), first);
             }
@@ -130,15 +138,84 @@ impl Results {
 
     /// The readings in which a value means that its operations failed or are indeterminate.
     pub fn alternatives(&self, subject: Subject<'_>, totals: &Totals) -> Vec<Alternative> {
-        let Subject { name, mapping, .. } = subject;
         // An argument is repeated by the completion, whereas Go's zero value is replaced.
         let is_argument =
             self.invocations.len() > 1 || self.values().all(|it| self.invocations.contains(it));
-        if self.is_quantity || is_argument {
+        if is_argument {
             return Vec::new();
         }
-        let of_reads = self.completions.iter().filter(|(_, it)| it.has_output);
-        let of_reads = BTreeSet::from_iter(of_reads.map(|((value, _), _)| value));
+        let mut alternatives = self.known_failures(subject, totals);
+        alternatives.extend(self.exceptions(subject, totals));
+        alternatives
+    }
+
+    /// The values of the reads that returned something.
+    fn of_reads(&self) -> BTreeSet<&Value> {
+        let reads = self.completions.iter().filter(|(_, it)| it.has_output);
+        reads.map(|((value, _), _)| value).collect()
+    }
+
+    /// The values that successful operations have. `None` unless the field singles out other operations, as an
+    /// `errno` does and a latency does not.
+    fn usual_values(&self, totals: &Totals) -> Option<BTreeSet<&Value>> {
+        let of_reads = self.of_reads();
+        let is_negative = |value: &&Value| matches!(value, Value::Int(..0));
+        if self.values().any(|it| is_negative(&it)) && !of_reads.iter().any(is_negative) {
+            // A return value is a quantity, or else a negative error code.
+            return Some(self.values().filter(|it| !is_negative(it)).collect());
+        }
+        let is_update = |f: &Function| !returns_value(f.as_str());
+        let updates = || self.completions.iter().filter(|((_, f), _)| is_update(f));
+        let singles_out = match Vec::from_iter(of_reads.iter().copied())[..] {
+            [usual] => is_blank(usual) || updates().any(|((value, _), _)| value == usual),
+            [] if self.values().any(is_blank) => true,
+            [] => {
+                let marked: usize = self.completions.values().map(|it| it.count).sum();
+                let marked_updates: usize = updates().map(|(_, it)| it.count).sum();
+                let all: usize = totals.iter().map(|it| it.1).sum();
+                let all_updates: usize =
+                    totals.iter().filter(|it| is_update(&it.0)).map(|it| it.1).sum();
+                marked < all && marked_updates < all_updates.max(2)
+            }
+            _ => false,
+        };
+        singles_out
+            .then(|| of_reads.into_iter().chain(self.values().filter(|it| is_blank(it))).collect())
+    }
+
+    /// The reading in which every unusual value is an error, whatever it means.
+    fn exceptions(&self, subject: Subject<'_>, totals: &Totals) -> Option<Alternative> {
+        let usual = self.usual_values(totals)?;
+        let is_exception = |value: &Value| {
+            let is_understood =
+                matches!(self.meaning(value), Some(Meaning::Flag(_) | Meaning::Success));
+            !usual.contains(value) && (self.is_quantity || !is_understood)
+        };
+        let exceptions = self.completions.iter().filter(|((value, _), _)| is_exception(value));
+        let ((example, _), &Occurrences { line, .. }) = exceptions.min_by_key(|(_, it)| it.line)?;
+        let entry = |value: &Value| pattern(&format!("{}:{value}", subject.name));
+        let flag = format!("--map-error {}={}", shell_word(&entry(example)), Status::Info);
+        let mut alternative =
+            Subject { line, ..subject }.doubt("the result", &flag, Question::Result);
+        alternative.affects_valid = false;
+
+        let errors = &mut alternative.mapping.errors;
+        // A pattern also covers the values that were not kept, such as messages with a time in them.
+        let sign = if matches!(example, Value::Int(..0)) { "-" } else { "" };
+        errors.insert(format!("{}:{sign}*", subject.name), Status::Info);
+        for value in self.values().filter(|it| !is_exception(it)).chain([&Value::Nil]) {
+            errors.entry(entry(value)).or_insert(Status::Ok);
+        }
+        Some(alternative)
+    }
+
+    /// The readings in which a flag, a status code or a word for a failure has its usual meaning.
+    fn known_failures(&self, subject: Subject<'_>, totals: &Totals) -> Vec<Alternative> {
+        if self.is_quantity {
+            return Vec::new();
+        }
+        let Subject { name, mapping, .. } = subject;
+        let of_reads = self.of_reads();
         let is_success_flag = is_among(name, SUCCESS);
         let has_true = self.values().any(|it| self.meaning(it) == Some(Meaning::Flag(true)));
         let updates: usize =

@@ -2,7 +2,7 @@
 
 use crate::checker::Checker;
 use crate::format::fields::{is_among, plain};
-use crate::history::{Function, MISMATCH, Operation, Outcome};
+use crate::history::{Function, Operation, Outcome, PRESUMED_MISMATCH};
 
 /// Names of the same operation, in the plain form of [`plain`].
 const SAME: [&[&str]; 10] = [
@@ -42,7 +42,7 @@ pub(super) fn rename(operations: &mut [Operation], checker: &Checker) -> Vec<Str
             renamed.push((f.clone(), name.clone()));
         }
         if name == Function::Cas && operation.outcome == Outcome::Fail {
-            operation.error.get_or_insert_with(|| MISMATCH.into());
+            operation.error.get_or_insert_with(|| PRESUMED_MISMATCH.into());
         }
         operation.f = name;
     }

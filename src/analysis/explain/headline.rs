@@ -15,10 +15,7 @@ use crate::input::describe::end;
 use crate::input::requests::Retries;
 use crate::judge::checks::convergent::undone_deletes;
 use crate::judge::checks::{CheckResult, Role, durable};
-use crate::judge::outcome::{
-    Excused, Outcome, Reason, Source, Status, UnexcusedLoss, unworded_reasons_if,
-};
-use crate::measure::replicas::Cause;
+use crate::judge::outcome::{Excused, Outcome, Reason, Source, Status, unworded_reasons_if};
 use crate::run_data::{Purpose, RunData};
 
 /// Adds the label and the headline to a decided outcome, and words its violated checks.
@@ -41,15 +38,9 @@ fn worded(data: &RunData, mut reasons: Vec<Reason>) -> Vec<Reason> {
     let is_violation = |it: &&mut Reason| (it.source, it.status) == (Source::Check, Status::Fail);
     for reason in reasons.iter_mut().filter(is_violation) {
         let Some(result) = data.result_named(&reason.name) else { continue };
-        let of_loss = || violation(data, &CheckResult { anomaly: None, ..result.clone() });
-        reason.message = match reason.loss.take() {
-            None => violation(data, result),
-            Some(UnexcusedLoss::Forbidden) => of_loss(),
-            Some(UnexcusedLoss::BeyondConflicts) => of_loss() + ", more than conflicts explain",
-            Some(UnexcusedLoss::BeyondConflictsAndRollbacks) => {
-                of_loss() + ", more than conflicts and rollbacks explain"
-            }
-        };
+        let is_of_loss = std::mem::take(&mut reason.is_of_loss);
+        let anomaly = result.anomaly.filter(|_| !is_of_loss);
+        reason.message = violation(data, &CheckResult { anomaly, ..result.clone() });
     }
     reasons
 }
@@ -174,18 +165,15 @@ fn claim(data: &RunData, cap: Option<Kind>, excused: &[Excused], extent: &str) -
     let is_expected = |result: &CheckResult| {
         excused.iter().any(|excused| excused.check == result.check)
             && result.role() != Role::Availability
-            && (result.role() != Role::Durability || result.validity.is_invalid())
+            && (result.role().is_model() || result.validity.is_invalid())
     };
     let is_excused = data.findings.iter().any(is_expected);
-    let unchecked = data.unchecked_loss.as_deref().filter(|_| !data.plan.workload.limits_loss());
-    let unchecked = unchecked.or(data.plan.hidden_loss());
     let (text, names_verdict) = match (cap, &data.plan.workload.promise) {
         _ if is_excused && data.verdict.expected.is_none() => {
             (format!("no unexpected violations{extent}"), false)
         }
         _ if is_excused => (format!("{}, as expected", observed(data.verdict.kind)), true),
         (_, Some(invariant)) => (format!("invariant holds: {invariant}"), false),
-        (_, None) if data.unchecked_loss.is_some() => (format!("the checks hold{extent}"), false),
         (Some(cap), None) => (format!("{}, no violations{extent}", observed(cap)), true),
         (None, None) if data.plan.workload.clients == 0 => {
             ("no crash or outage; the run had no clients, so no data was checked".into(), false)
@@ -195,16 +183,22 @@ fn claim(data: &RunData, cap: Option<Kind>, excused: &[Excused], extent: &str) -
     let excused_losses =
         data.findings.iter().filter(|result| is_expected(result) && counts_loss(result));
     let text = match excused_losses.map(|it| it.lost_writes).max().and_then(|it| loss(data, it)) {
-        Some(loss) => format!("{text}; excused: {loss}"),
-        None => text,
+        Some(loss) if data.plan.workload.loss_allowance().is_none() => {
+            format!("{text}; allowed: {loss} in conflicts")
+        }
+        Some(loss) => format!("{text}; allowed: {loss}"),
+        None => match data.plan.workload.lossy_model() {
+            Some(model) => format!("{text}; allowed: lost writes (`{}`)", model.as_str()),
+            None => text,
+        },
     };
     let text = match data.replicas.as_ref().filter(|_| data.replicas_differ()) {
         Some(replicas) => {
-            format!("{text}; replicas diverged: {}", replicas.answers.differing_nodes())
+            format!("{text}; allowed: replicas diverged: {}", replicas.answers.differing_nodes())
         }
         None => text,
     };
-    let text = match unchecked {
+    let text = match data.plan.hidden_loss() {
         Some(loss) => format!("{text}; not checked: {loss}"),
         None => text,
     };
@@ -303,11 +297,10 @@ fn loss_may_need_no_fault(data: &RunData) -> bool {
 /// Whether a write that was acknowledged before the first fault lost a conflict.
 fn has_early_conflict(data: &RunData) -> bool {
     let first_fault = data.first_fault_time();
-    let losses = data.replicas.iter().flat_map(|it| &it.losses);
-    let conflicts = losses.filter(|it| it.cause == Cause::Conflict);
-    let losers = BTreeSet::from_iter(conflicts.filter_map(|it| it.write));
     let mut early = data.history.operations.iter().filter(|it| end(it) < first_fault);
-    early.any(|it| losers.contains(&it.index))
+    let found = &data.durability;
+    // With any other loss, the fault may have taken the write, and left an older value.
+    found.has_only_conflicts() && early.any(|it| found.conflicts.contains(&it.index))
 }
 
 /// Whether a violation before the first fault can explain a loss too: one that is only inferred, as from wrong
@@ -407,7 +400,6 @@ fn after_faults(data: &RunData, finding: &Finding) -> String {
 mod tests {
     use super::*;
     use crate::explain::violations::{Timing, Violation, ViolationKind};
-    use crate::measure::replicas::{Loss, Replicas};
     use crate::synthetic;
 
     #[test]
@@ -439,19 +431,14 @@ mod tests {
         let mut data = synthetic::lost_writes();
         data.faults = vec![synthetic::cost::slow(0, 5)];
         let loss = data.findings.iter().find(|it| counts_loss(it)).unwrap().clone();
-        let mut finals = (data.convergence.clone().unwrap(), loss.finding.clone());
-        let (events, exits) = Default::default();
-        let replicas = Replicas::of(&data.plan, &data.history, &events, &exits, &mut finals);
         let operations = &data.history.operations;
         let [early, late] = [operations[0].index, operations[operations.len() - 1].index];
-        for (write, cause, names_fault) in [
-            (early, Cause::Conflict, false),
-            (late, Cause::Conflict, true),
-            (early, Cause::Unexplained, true),
-        ] {
-            let losses = vec![Loss { key: "k0".into(), write: Some(write), cause }];
-            data.replicas = Some(Replicas { losses, ..replicas.clone() });
-            assert_eq!(violation(&data, &loss).contains(" after "), names_fault, "{cause:?}");
+        for (write, is_conflict, names_fault) in
+            [(early, true, false), (late, true, true), (early, false, true)]
+        {
+            data.durability.lost_writes = vec![write];
+            data.durability.conflicts = is_conflict.then_some(write).into_iter().collect();
+            assert_eq!(violation(&data, &loss).contains(" after "), names_fault, "{write}");
         }
     }
 

@@ -9,13 +9,11 @@ pub(crate) mod warnings;
 
 use changes::changes;
 use splitbrain_faults::Unverified;
-use splitbrain_spec::workload::expect::{self, Quantity};
 use splitbrain_spec::{Note, NoteKind};
 use timing::conditions;
 
 use crate::explain::story::EventKind;
 use crate::input::key_prefix::KeyPrefix;
-use crate::judge::checks::convergent::discarded;
 use crate::judge::checks::{Role, ServerFailure};
 use crate::judge::outcome::{Source, Status};
 use crate::run_data::RunData;
@@ -24,25 +22,17 @@ const NOTHING_ON_DISK: &str =
     "a power cut hit nodes that had written nothing to their data directory";
 
 pub fn notes(data: &RunData) -> Vec<Note> {
-    let loss = match data.outcome.status {
-        Status::Fail => {
-            data.faults.iter().find_map(|it| it.caveat()).map(|it| NoteKind::IgnoredSync.with(it))
-        }
-        _ if is_counted_by_limit(data) => None,
-        _ => allowed_loss(data).map(|it| NoteKind::DiscardedWrites.with(it)),
-    };
+    let caveat = data
+        .faults
+        .iter()
+        .find_map(|it| it.caveat())
+        .filter(|_| data.outcome.status == Status::Fail);
+    let loss = caveat.map(|it| NoteKind::IgnoredSync.with(it));
     let lists =
         [changes(data), reasons(data), warnings::all(data), Vec::from_iter(loss), conditions(data)];
     let (mut all, prefix) = (lists.concat(), KeyPrefix::of(data));
     all.iter_mut().for_each(|it| it.message = prefix.remove_from(&it.message));
     all
-}
-
-/// Whether the line of a limit on `lost` has all the discarded writes.
-fn is_counted_by_limit(data: &RunData) -> bool {
-    let mut limits = expect::limits(&data.plan.workload.expect);
-    limits.any(|it| it.figure.quantity == Quantity::Lost)
-        && data.convergence.as_ref().is_some_and(|it| it.breaches.is_empty())
 }
 
 /// The first reason is the headline, and checks, limits and the verdict have lines of their own.
@@ -72,14 +62,6 @@ fn story_has_empty_power_cut(data: &RunData) -> bool {
     let has_step =
         |time| steps.iter().any(|it| (it.event.kind, it.event.time) == (EventKind::Fault, time));
     data.faults.iter().any(|it| it.had_nothing_to_discard() && has_step(it.commanded))
-}
-
-/// The discarded writes that no check counts.
-pub fn allowed_loss(data: &RunData) -> Option<String> {
-    let compared = data.replicas.as_ref().zip(data.convergence.as_ref());
-    let (replicas, finals) = compared.filter(|_| !data.plan.workload.checks_loss())?;
-    let loss = discarded(&data.plan, finals, &replicas.answers, &data.durability)?;
-    Some(format!("Writes were discarded, which `eventual` allows: {loss}."))
 }
 
 /// The `warnings` of `summary.json`.

@@ -77,6 +77,7 @@ pub fn read(folder: &RunFolder, mut plan: RunSpec) -> anyhow::Result<Recorded> {
         let replication = &mut plan.target.replication;
         replication.replica_reads = replica_reads.or(replication.replica_reads);
     }
+    folder.verify_lines()?;
     let path = folder.history();
     let headroom = headroom();
     let limit = headroom.bytes.saturating_sub(BASE_MEMORY) / MEMORY_PER_HISTORY_BYTE;

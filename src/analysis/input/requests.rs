@@ -4,7 +4,6 @@
 //! story name the responder instead, because a driver may have followed a redirect.
 
 use std::fmt;
-use std::io::{self, BufRead};
 use std::sync::OnceLock;
 
 use anyhow::Context as _;
@@ -58,36 +57,34 @@ struct Header<'a> {
 impl Requests {
     pub(crate) fn read(folder: &RunFolder, recorded: &Recorded) -> anyhow::Result<Requests> {
         let nodes = recorded.plan.target.nodes.all_names();
-        folder.requests().and_then(|file| Requests::parse(file, nodes)).context(REQUESTS)
-    }
-
-    /// Skips a line that a kill has cut off, and responders that are not among the `nodes`.
-    fn parse(file: impl BufRead, nodes: Vec<Name>) -> io::Result<Requests> {
         let mut requests = Requests { nodes, ..Requests::default() };
-        for text in file.split(b'\n') {
-            let text = text?;
-            let Ok(Header { operation, retries, responder, exchanges, over_limit }) =
-                serde_json::from_slice(&text)
-            else {
-                continue;
-            };
-            let responder =
-                (0..).zip(&requests.nodes).find(|it| **it.1 == *responder).map(|it| it.0);
-            let line = exchanges.and(u32::try_from(requests.lines.len()).ok());
-            if line.is_some() {
-                requests.lines.extend_from_slice(&text);
-            }
-            requests.is_truncated |= over_limit;
-            requests.index.push(IndexEntry { operation, retries, responder, line });
-        }
+        folder.parse_lines(&folder.file(REQUESTS), |text| requests.add(text)).context(REQUESTS)?;
         requests.index.sort_by_key(|it| it.operation);
         Ok(requests)
     }
 
+    /// Indexes a line, without a responder that is not among the nodes.
+    fn add(&mut self, text: &[u8]) -> serde_json::Result<()> {
+        let Header { operation, retries, responder, exchanges, over_limit } =
+            serde_json::from_slice(text)?;
+        let responder = (0..).zip(&self.nodes).find(|it| **it.1 == *responder).map(|it| it.0);
+        let line = exchanges.and(u32::try_from(self.lines.len()).ok());
+        if line.is_some() {
+            self.lines.extend_from_slice(text);
+        }
+        self.is_truncated |= over_limit;
+        self.index.push(IndexEntry { operation, retries, responder, line });
+        Ok(())
+    }
+
     #[cfg(test)]
     pub(crate) fn new(records: impl IntoIterator<Item = RequestRecord>) -> Requests {
-        let lines = records.into_iter().map(|it| serde_json::to_string(&it).unwrap() + "\n");
-        Requests::parse(String::from_iter(lines).as_bytes(), Vec::new()).unwrap()
+        let mut requests = Requests::default();
+        for record in records {
+            requests.add(&serde_json::to_vec(&record).unwrap()).unwrap();
+        }
+        requests.index.sort_by_key(|it| it.operation);
+        requests
     }
 
     fn entry(&self, operation: u64) -> Option<&IndexEntry> {

@@ -20,7 +20,7 @@ impl Topology {
     pub fn read(folder: &RunFolder) -> anyhow::Result<Topology> {
         Ok(Topology {
             network: folder.read_json(NETWORK).ok(),
-            overloads: folder.read_json(OVERLOADS).unwrap_or_default(),
+            overloads: folder.read_json_or_default(OVERLOADS).context(OVERLOADS)?,
             bypasses: folder.bypasses().context("bypasses.jsonl")?,
             leaders: folder.leaders().context("leaders.jsonl")?,
             shard_leaders: folder.shard_leaders().context("shard-leaders.jsonl")?,

@@ -43,6 +43,7 @@ pub fn verdict(recorded: &Recorded, inputs: &Inputs, gaps: &Gaps) -> (Verdict, O
     let voters = recorded.plan.target.survey.missing_voters();
     // A failover can add a violation or availability, which changes no other verdict.
     let idle = failovers::idle_manager(recorded, &leaders)
+        .or_else(|| failovers::undeclared_absence(recorded, &leaders))
         .filter(|_| matches!(verdict.kind, Kind::CP | Kind::CHalts | Kind::Mixed));
     if let Some(reason) = voters.map(|it| Cause::MissingVoters.doubt(it)).or(unread).or(idle) {
         let sentence = format!("has no CAP verdict: {reason}");
@@ -127,6 +128,7 @@ fn context<'a>(
     let mut context = Context::default();
     (context.bypasses, context.leaders) = (bypasses, leaders);
     context.failover = plan.failover(settings);
+    context.requires_roles = plan.decisions.covers_whole_run && !plan.decisions.lacks_cap_phases;
     // A run that passes without a verdict has no next step.
     let is_optional = plan.workload.wants_cap_verdict() && !plan.asks_about_cap();
     if is_optional && plan.failover_wait(settings) < LONGEST_PARTITION {

@@ -22,10 +22,12 @@ use super::checks::command::CommandRun;
 use super::checks::durable::Durability;
 use super::checks::{CheckDef, Role, available};
 use super::evidence::Gaps;
+use crate::input::leaders::spans;
 use crate::input::recorded::Recorded;
+use crate::input::topology::Topology;
 use crate::input::window;
 use crate::measure::cluster_health::ClusterOutcome;
-use crate::measure::replicas::{Events, Replicas};
+use crate::measure::replicas::{Replicas, Timeline};
 use crate::measure::{recovery, replicas};
 
 /// How many steps the check of a key may take. Our workloads write unique values, which takes no
@@ -56,7 +58,7 @@ impl Processes {
                 [] => folder.exits().context("exits.json")?,
                 facts => splitbrain_store::exit_rules::judge(facts),
             },
-            logs: Logs::open(&folder.nodes(), &folder.log_times()),
+            logs: folder.logs().context("log-times.jsonl")?,
             recovery: match recorded.has_facts() {
                 true => recovery::replay(folder),
                 false => Ok(folder.recovery().context("recovery.json")?),
@@ -97,26 +99,20 @@ impl<'r> Context<'r> {
         let needs_replicas =
             checks.iter().any(|def| matches!(def.role, Role::Convergence | Role::Durability));
         let compare = || replicas::compare(plan, &reading.history);
-        // A weak verdict must not hide divergence, so that is a warning even without a check.
-        let is_wanted = needs_replicas
-            || plan.workload.weak_verdict().is_some() && plan.settle_limit().is_some();
-        let mut replicas = (is_wanted && !reading.has_gaps()).then(compare).flatten();
-        let events = Events::of(
-            plan,
-            &windows,
-            faults,
-            [&recorded.topology.leaders, &recorded.topology.shard_leaders],
-        );
+        let mut replicas = (needs_replicas && !reading.has_gaps()).then(compare).flatten();
+        let Topology { leaders, shard_leaders, .. } = &recorded.topology;
+        let leaders = spans(if shard_leaders.is_empty() { leaders } else { shard_leaders });
+        let timeline = Timeline { windows: &windows, faults, leaders };
         let assessment = replicas
             .as_mut()
-            .map(|it| Replicas::of(plan, &reading.history, &events, &processes.exits, it));
+            .map(|it| Replicas::of(plan, &reading.history, &timeline, &processes.exits, it));
         let availability = available::measure(recorded, &windows);
         Context {
             recorded,
             processes,
             options: Options { limits, ..Options::default() },
             gaps: Gaps::of(recorded, checks),
-            replicas: replicas.filter(|_| needs_replicas),
+            replicas,
             assessment,
             durability: OnceLock::new(),
             prefix: cap::Prefix::of(recorded, &windows, &availability.0),

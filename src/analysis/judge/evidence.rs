@@ -200,7 +200,7 @@ pub fn missing(data: &RunData) -> Vec<Reason> {
         false => why_failing(healthy),
     };
     let responses = baseline::of(data)
-        .unusable()
+        .failure(&data.plan)
         .filter(|_| requires(Evidence::Responses))
         .map(|it| cause().doubt(it))
         .or_else(|| {

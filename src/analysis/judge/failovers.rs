@@ -5,7 +5,7 @@
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Name, Operation, Outcome, Time};
 use splitbrain_checkers::partition::Partition;
-use splitbrain_checkers::verdict::Bypass;
+use splitbrain_checkers::verdict::{Bypass, Failover};
 use splitbrain_spec::config::recorded::RecordedSettings;
 use splitbrain_spec::config::value;
 use splitbrain_support::text;
@@ -29,20 +29,34 @@ pub fn untested_failover(recorded: &Recorded, leaders: &[(Time, Name)]) -> Optio
 /// Why the run cannot pass, if a manager had the time to replace an isolated leader, and never did. Some part of
 /// it may be outside the partition, or it may be paused.
 pub(crate) fn idle_manager(recorded: &Recorded, leaders: &[(Time, Name)]) -> Option<Doubt> {
+    let managers = Some(recorded.plan.target.managers()).filter(|it| !it.is_empty())?;
+    let leader = unreplaced_leader(recorded, leaders)?;
+    Some(
+        idle_cause(&recorded.settings)
+            .doubt(format!("{} did not replace {leader}", text::list(managers))),
+    )
+}
+
+/// Why an existing cluster has no CAP verdict, if it neither failed over nor is declared to have no failover. A
+/// manager that the run does not know may have kept reaching the isolated leader.
+pub(crate) fn undeclared_absence(recorded: &Recorded, leaders: &[(Time, Name)]) -> Option<Doubt> {
+    let Recorded { plan, settings, .. } = recorded;
+    let may_fail_over = plan.target.is_attached() && plan.failover(settings) != Failover::Never;
+    let leader = unreplaced_leader(recorded, leaders)
+        .filter(|_| may_fail_over && plan.decisions.covers_whole_run)?;
+    Some(Cause::UnknownManager.doubt(format!("nothing replaced {leader}")))
+}
+
+/// The leader that was isolated for as long as a failover may take, in words, if no partition caused one.
+fn unreplaced_leader(recorded: &Recorded, leaders: &[(Time, Name)]) -> Option<String> {
     let Recorded { plan, partitions, reading, .. } = recorded;
-    let managers = plan.target.managers();
-    let is_tested = |it: &Partition| has_failover(it, leaders, &reading.history.operations);
-    if managers.is_empty() || partitions.iter().any(is_tested) {
+    if partitions.iter().any(|it| has_failover(it, leaders, &reading.history.operations)) {
         return None;
     }
     let wait = plan.failover_wait(&recorded.settings);
     let mut long = partitions.iter().filter(|it| it.heal_commanded.since(it.began) >= wait);
     let leader = long.find_map(|it| isolated_leader(it, leaders))?;
-    Some(idle_cause(&recorded.settings).doubt(format!(
-        "{} did not replace the leader {leader}, which was isolated for {} s",
-        text::list(managers),
-        wait.as_secs()
-    )))
+    Some(format!("the leader {leader}, which was isolated for {} s", wait.as_secs()))
 }
 
 /// In synchronous mode, Patroni leaves a cluster without a leader rather than promote another standby.

@@ -39,7 +39,6 @@ pub(crate) struct Judged {
     pub fault_stats: Vec<fault_stats::FaultStats>,
     pub unverified: Vec<Doubt>,
     pub durability: durable::Durability,
-    pub unchecked_loss: Option<String>,
 }
 
 impl Judged {
@@ -97,7 +96,6 @@ pub(crate) fn judge(mut context: Context<'_>, checks: Vec<&'static CheckDef>) ->
             gaps.first().map(|it| &*it.message),
         ),
         durability,
-        unchecked_loss: durable::unchecked_loss(&context, &findings),
         incomplete: context.gaps.incomplete,
         windows: context.windows,
         availability: context.availability.0,

@@ -4,16 +4,16 @@
 //! and the JSON files only render it.
 
 pub(crate) mod agreement;
+mod allowances;
 mod cause;
-mod excuses;
 #[cfg(test)]
 mod tests;
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use allowances::Allowances;
 pub use cause::{FailureCause, Party};
-use excuses::Excuses;
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::verdict::Kind;
 use splitbrain_spec::workload::expect;
@@ -96,18 +96,9 @@ pub struct Reason {
     /// What to do about an unknown. `None` for a failure, and in the summaries of older releases.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next_step: Option<String>,
-    /// Set if a check fails for its lost writes, until the message says so.
+    /// Whether `convergent` fails for its lost writes, although its counterexample may be an allowed divergence.
     #[serde(skip)]
-    pub loss: Option<UnexcusedLoss>,
-}
-
-/// Why no verdict excuses a loss.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum UnexcusedLoss {
-    /// No verdict allows a loss of this kind.
-    Forbidden,
-    BeyondConflicts,
-    BeyondConflictsAndRollbacks,
+    pub is_of_loss: bool,
 }
 
 impl Reason {
@@ -118,7 +109,7 @@ impl Reason {
             status: Status::Fail,
             message,
             next_step: None,
-            loss: None,
+            is_of_loss: false,
         }
     }
 
@@ -131,7 +122,7 @@ impl Reason {
             status: Status::Unknown,
             message,
             next_step,
-            loss: None,
+            is_of_loss: false,
         }
     }
 
@@ -140,10 +131,10 @@ impl Reason {
         Some(checks::find(&self.name).filter(|_| self.source == Source::Check)?.role)
     }
 
-    /// Whether it is an undecided check other than agreement, and the expected verdict is `inconclusive`.
+    /// Whether it is an undecided check other than loss and agreement, and the expected verdict is `inconclusive`.
     pub fn is_waived_by(&self, verdict: Kind) -> bool {
         (verdict, self.status) == (Kind::Inconclusive, Status::Unknown)
-            && self.role() != Some(Role::Convergence)
+            && !matches!(self.role(), Some(Role::Convergence | Role::Durability))
     }
 
     /// Whether it is about a crash, a failure to recover or an error in a log.
@@ -255,14 +246,13 @@ fn judge(
     assumed: Option<Assumed>,
 ) -> (Vec<Reason>, Vec<Excused>) {
     let (mut reasons, mut excused) = (evidence::missing(data), Vec::new());
-    let excuses = Excuses::new(data, expected, observed, assumed);
+    let allowances = Allowances::new(data, expected, observed, assumed);
     for result in data.by_severity().into_iter().filter(|it| !it.validity.is_valid()) {
-        match excuses.rule(result) {
+        match allowances.rule(result) {
             Ok(why) => excused.push(Excused { check: result.check.clone(), why }),
             Err(reason) => reasons.push(reason),
         }
     }
-    reasons.extend(excuses.unchecked_divergence());
     reasons.extend(of_limits(data));
     let plan = Some(&data.plan);
     reasons.extend(match data.purpose {

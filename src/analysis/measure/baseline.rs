@@ -5,15 +5,20 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use splitbrain_checkers::availability::{Class, ServiceRule};
-use splitbrain_checkers::history::{History, Name, Operation, Time, Value};
+use splitbrain_checkers::history::{History, Name, Operation, Outcome, Time, Value};
+use splitbrain_checkers::response::Response;
+use splitbrain_drivers::errors::is_shard_redirect;
 use splitbrain_spec::{RATE_MARK, RunSpec};
 use splitbrain_support::text;
 
 use super::error_counts::ErrorCounts;
+use super::exceptions::function;
 use crate::run_data::RunData;
 
 /// A class of operations was not exercised if fewer than one in so many got a usable response.
 const ONE_IN: usize = 20;
+/// Fewer failures are chance, even if they are the most of a rare function's calls.
+const LEAST_FAILURES: usize = 3;
 const BEFORE_FAULTS: &str = "before any fault";
 
 /// Counts for one class of operations.
@@ -24,9 +29,20 @@ struct Tally<'h> {
     errors: ErrorCounts<'h>,
 }
 
-impl Tally<'_> {
+impl<'h> Tally<'h> {
+    fn add(&mut self, operation: &'h Operation, is_usable: bool) {
+        self.all += 1;
+        if !is_usable {
+            self.errors.add(operation.error.as_deref().unwrap_or("no error text"));
+        }
+    }
+
     fn unusable(&self) -> usize {
         self.errors.total()
+    }
+
+    fn is_mostly_unusable(&self) -> bool {
+        self.unusable() * 2 > self.all
     }
 
     fn describe(&self, operations: &str, when: &str) -> String {
@@ -39,17 +55,45 @@ impl Tally<'_> {
     }
 }
 
+/// Operations of which most must get a usable response.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Group<'h> {
+    Function(&'h str),
+    Class(Class),
+}
+
+impl<'h> Group<'h> {
+    fn both(operation: &'h Operation, class: Class) -> [Group<'h>; 2] {
+        [Group::Function(function(operation)), Group::Class(class)]
+    }
+
+    fn plural(self) -> String {
+        match self {
+            Group::Function(name) => format!("calls of `{}`", text::plain(name)),
+            Group::Class(class) => class.to_string(),
+        }
+    }
+}
+
 /// The operations before the first fault.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub struct Baseline<'h> {
     all: Tally<'h>,
     classes: BTreeMap<Class, Tally<'h>>,
+    /// Unlike the other tallies, these take every refusal for a usable response.
+    groups: BTreeMap<Group<'h>, Tally<'h>>,
 }
 
 impl Baseline<'_> {
-    /// Why the run cannot pass: most operations, or nearly all reads or writes, got no usable response.
+    /// Why a run with this plan cannot pass.
+    pub fn failure(&self, plan: &RunSpec) -> Option<String> {
+        let of_group = || self.failing_group().filter(|_| plan.decisions.covers_whole_run);
+        self.unusable().or_else(of_group)
+    }
+
+    /// Describes the errors if most operations, or nearly all reads or writes, got no usable response.
     pub fn unusable(&self) -> Option<String> {
-        if self.all.unusable() * 2 > self.all.all {
+        if self.all.is_mostly_unusable() {
             return Some(self.all.describe("operations", BEFORE_FAULTS));
         }
         self.worst(|tally| {
@@ -57,10 +101,18 @@ impl Baseline<'_> {
         })
     }
 
-    /// A warning for a run that can pass although most reads or most writes got no usable response.
-    pub fn warning(&self) -> Option<String> {
-        let warning = self.worst(|tally| tally.unusable() * 2 > tally.all);
-        warning.filter(|_| self.unusable().is_none())
+    /// The same for most calls of one function, most reads or most writes.
+    fn failing_group(&self) -> Option<String> {
+        let is_failing = |it: &Tally| it.is_mostly_unusable() && it.unusable() >= LEAST_FAILURES;
+        let (group, tally) = self.groups.iter().find(|(_, tally)| is_failing(tally))?;
+        Some(tally.describe(&group.plural(), BEFORE_FAULTS))
+    }
+
+    /// A warning for a run that can pass although most reads or most writes got no usable response, as those up
+    /// to 0.5.0 can.
+    pub fn warning(&self, plan: &RunSpec) -> Option<String> {
+        let warning = self.worst(|tally| tally.is_mostly_unusable());
+        warning.filter(|_| self.failure(plan).is_none())
     }
 
     fn worst(&self, is_bad: impl Fn(&Tally) -> bool) -> Option<String> {
@@ -100,13 +152,13 @@ pub fn lasting_errors(data: &RunData) -> Option<String> {
     if data.plan.decisions.awaits_evidence
         || !last.is_healthy()
         || data.partitions.is_empty()
-        || of(data).warning().is_some()
+        || of(data).warning(&data.plan).is_some()
     {
         return None;
     }
     let middle = last.from + last.to.since(last.from) / 2;
     let late = within(&data.history.operations, middle..last.to);
-    let is_failing = |tally: &Tally| tally.all >= ONE_IN && tally.unusable() * 2 > tally.all;
+    let is_failing = |tally: &Tally| tally.all >= ONE_IN && tally.is_mostly_unusable();
     let (class, tally) = late.classes.iter().find(|(_, tally)| is_failing(tally))?;
     Some(tally.describe(&class.to_string(), "at the end of the last healthy phase"))
 }
@@ -121,35 +173,63 @@ pub fn within(operations: &[Operation], Range { start, end }: Range<Time>) -> Ba
         let finished = begun.filter(move |it| it.complete.is_some_and(|at| at <= end));
         finished.filter_map(|operation| Some((operation, operation.class()?)))
     };
-    let mut cells: BTreeMap<(Option<&Name>, Class), (usize, usize)> = BTreeMap::new();
+    let mut service = Service::default();
     for (operation, class) in finished() {
-        let (answered, all) = cells.entry((operation.node.as_ref(), class)).or_default();
-        *answered += usize::from(rule.is_served(operation));
-        *all += 1;
+        for group in Group::both(operation, class) {
+            let cell = service.0.entry(group).or_default().entry(operation.node.as_ref());
+            cell.or_default().add(operation, rule.is_served(operation));
+        }
     }
-    cells.retain(|_, (answered, all)| *answered * 2 > *all);
     let mut baseline = Baseline::default();
     for (operation, class) in finished() {
-        let node = operation.node.as_ref();
-        let error = operation.error.as_deref().unwrap_or("no error text");
-        let is_usable = rule.is_served(operation) || {
-            let another_serves = cells.keys().any(|&(other, it)| other != node && it == class);
-            let serves_reads = class == Class::Write && cells.contains_key(&(node, Class::Read));
-            another_serves && operation.response().may_be_from_follower(serves_reads)
-        };
-        for tally in [&mut baseline.all, baseline.classes.entry(class).or_default()] {
-            tally.all += 1;
-            if !is_usable {
-                tally.errors.add(error);
-            }
+        let leaders = service.leaders_for(operation, class);
+        let is_usable = rule.is_served(operation) || !leaders.is_empty();
+        baseline.all.add(operation, is_usable);
+        baseline.classes.entry(class).or_default().add(operation, is_usable);
+
+        let error = operation.error.as_deref().unwrap_or_default();
+        // A function that fails at the leader too is broken, whatever the other nodes are.
+        let is_followers_refusal = !is_shard_redirect(error)
+            && leaders.iter().any(|leader| !service.fails(*leader, function(operation)));
+        // The tag also shows the refusals that are recorded as indeterminate, such as that of an expired lock.
+        let is_usable = operation.outcome == Outcome::Ok
+            || Response::from_tag(error).is_refusal()
+            || is_followers_refusal;
+        for group in Group::both(operation, class) {
+            baseline.groups.entry(group).or_default().add(operation, is_usable);
         }
     }
     baseline
 }
 
+/// How many operations of each group each node has served.
+#[derive(Default)]
+struct Service<'h>(BTreeMap<Group<'h>, BTreeMap<Option<&'h Name>, Tally<'h>>>);
+
+impl<'h> Service<'h> {
+    /// The nodes that have served most operations of the class.
+    fn serving(&self, class: Class) -> impl Iterator<Item = Option<&'h Name>> {
+        let nodes = self.0.get(&Group::Class(class)).into_iter().flatten();
+        nodes.filter(|(_, tally)| tally.unusable() * 2 < tally.all).map(|(node, _)| *node)
+    }
+
+    fn fails(&self, node: Option<&'h Name>, function: &'h str) -> bool {
+        let tally = self.0.get(&Group::Function(function)).and_then(|nodes| nodes.get(&node));
+        tally.is_some_and(Tally::is_mostly_unusable)
+    }
+
+    /// The other nodes that serve the class, if the operation's response can be that of their follower.
+    fn leaders_for(&self, operation: &Operation, class: Class) -> Vec<Option<&'h Name>> {
+        let node = operation.node.as_ref();
+        let serves_reads = class == Class::Write && self.serving(Class::Read).any(|it| it == node);
+        let may_follow = operation.response().may_be_from_follower(serves_reads);
+        self.serving(class).filter(|other| may_follow && *other != node).collect()
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use splitbrain_checkers::history::{Function, MISMATCH, Outcome};
+    use splitbrain_checkers::history::{Function, MISMATCH};
     use splitbrain_checkers::notation;
     use splitbrain_drivers::errors::tagged;
 
@@ -225,19 +305,56 @@ mod tests {
         assert_eq!(before(&opaque, Time::MAX).all.unusable(), 0);
     }
 
+    fn plan(covers_whole_run: bool) -> RunSpec {
+        let mut plan = crate::synthetic::consistent().plan;
+        plan.decisions.covers_whole_run = covers_whole_run;
+        plan
+    }
+
     #[test]
-    fn one_class_that_fails_is_a_warning_or_prevents_a_pass() {
+    fn most_reads_must_succeed_except_in_a_stored_run() {
         let reads_failing = |percent: u64| {
             history(move |_, class, step| {
                 (class == Class::Read && step / 4 % 100 < percent).then_some("timed out")
             })
         };
-        let (most, nearly_all) = (reads_failing(70), reads_failing(99));
-        let (most, nearly_all) = (before(&most, Time::MAX), before(&nearly_all, Time::MAX));
-        assert_eq!(most.unusable(), None);
-        assert!(most.warning().unwrap().starts_with("210 of 300 reads"));
-        assert!(nearly_all.unusable().unwrap().starts_with("297 of 300 reads"));
-        assert_eq!(nearly_all.warning(), None);
+        let [half, most, nearly_all] = [50, 70, 99].map(reads_failing);
+        let [half, most, nearly_all] = [&half, &most, &nearly_all].map(|it| before(it, Time::MAX));
+        let (new, stored) = (plan(true), plan(false));
+        assert_eq!(half.failure(&new), None);
+        assert!(most.failure(&new).unwrap().starts_with("210 of 300 calls of `read`"));
+        assert_eq!((most.failure(&stored), most.warning(&new)), (None, None));
+        assert!(most.warning(&stored).unwrap().starts_with("210 of 300 reads"));
+        assert!(nearly_all.failure(&stored).unwrap().starts_with("297 of 300 reads"));
+        assert_eq!(nearly_all.warning(&stored), None);
+    }
+
+    #[test]
+    fn a_function_must_get_results_or_refusals() {
+        let everywhere: fn(usize) -> bool = |_| true;
+        let at_followers: fn(usize) -> bool = |node| node > 1;
+        for (error, fails_at, is_usable) in [
+            ("raised TypeError", everywhere, false),
+            ("timed out", at_followers, false),
+            ("raised ReplyError: MOVED 3999 10.77.0.1:6379", at_followers, false),
+            ("raised ReplyError: READONLY", everywhere, false),
+            ("raised ReplyError: READONLY", at_followers, true),
+            ("500", at_followers, true),
+            (MISMATCH, everywhere, true),
+            ("could not serialize access", everywhere, true),
+        ] {
+            let is_rare = |step: u64| step % 8 == 1;
+            let mut operations =
+                history(|node, _, step| (is_rare(step) && fails_at(node)).then_some(error));
+            for operation in operations.iter_mut().filter(|it| is_rare(it.index)) {
+                operation.f = Function::from_name("release");
+                operation.outcome =
+                    if operation.error.is_some() { Outcome::Info } else { Outcome::Ok };
+            }
+            let failure = before(&operations, Time::MAX).failing_group();
+            assert_eq!(failure.is_none(), is_usable, "{error}: {failure:?}");
+            assert_eq!(before(&operations, Time(100)).failing_group(), None, "{error}");
+        }
     }
 
     #[test]

@@ -64,7 +64,8 @@ pub(crate) fn kind(error: &str) -> Option<&str> {
     exception(error).or(error.contains(AMBIGUOUS).then_some(AMBIGUOUS))
 }
 
-fn function(call: &Operation) -> &str {
+/// The name of the user's transaction or invariant, or else that of the operation.
+pub(crate) fn function(call: &Operation) -> &str {
     match (call.f.as_str(), &call.key) {
         (TRANSACTION | INVARIANT, Some(name)) => name,
         (f, _) => f,

@@ -1,7 +1,7 @@
-//! Reads of values that no client tried to write. No expected verdict excuses them.
+//! Reads of values that no client tried to write. Nothing allows them.
 //!
-//! Session guarantees only constrain the order of values, so their checkers accept such a read. The invariant
-//! of `type: causal` does not: a client that reads garbage has not seen the question.
+//! Session guarantees only constrain the order of values, so their checkers accept such a read, and `eventual` and
+//! `durable` examine only the final reads. A run therefore looks for them whatever it checks.
 
 use std::collections::{HashMap, HashSet};
 
@@ -20,19 +20,23 @@ use crate::input::describe::{end, is_read};
 const MOST_ATTEMPTS: i64 = 20;
 
 pub struct Invented {
-    reads: usize,
+    pub reads: usize,
+    /// `3 reads of unwritten values`.
+    pub summary: String,
     pub is_of_counters: bool,
     /// The first of them.
     pub witness: Witness,
 }
 
 impl Invented {
-    pub fn summary(&self) -> String {
-        let reads = text::count(self.reads, "read", "reads");
-        match self.is_of_counters {
-            true => format!("{reads} beyond the sum of all attempted increments"),
-            false => format!("{reads} of unwritten values"),
-        }
+    /// Makes the finding a violation that shows these reads first.
+    pub fn violate(self, finding: &mut Finding) {
+        finding.summary = match finding.validity.is_invalid() {
+            true => format!("{}; {}", self.summary, finding.summary),
+            false => self.summary,
+        };
+        finding.violations = finding.violations.max(self.reads);
+        finding.validity = Validity::Invalid { witness: Box::new(self.witness) };
     }
 }
 
@@ -85,7 +89,13 @@ pub fn find(data_type: &DataType, history: &History) -> Option<Invented> {
         arrows: Vec::new(),
         instead: None,
     };
-    Some(Invented { reads: 1 + reads.count(), is_of_counters, witness })
+    let reads = 1 + reads.count();
+    let what = match is_of_counters {
+        true => "beyond the sum of all attempted increments",
+        false => "of unwritten values",
+    };
+    let summary = format!("{} {what}", text::count(reads, "read", "reads"));
+    Some(Invented { reads, summary, is_of_counters, witness })
 }
 
 /// Whether the counterexample reads a counter that exceeds all increments requested until then, by no more than
@@ -153,19 +163,6 @@ impl Repeated {
         let bound = if self.is_lower_bound { "at least " } else { "" };
         let requested = text::count(self.requested, "increment", "increments");
         format!("{bound}{} of {requested} counted twice", text::thousands(self.extra as u64))
-    }
-}
-
-/// Makes the finding a violation if a read returned such a value and it is not a violation already.
-pub fn reject(finding: Finding, data_type: &DataType, history: &History) -> Finding {
-    let Some(invented) = find(data_type, history).filter(|_| !finding.validity.is_invalid()) else {
-        return finding;
-    };
-    Finding {
-        summary: invented.summary(),
-        violations: invented.reads,
-        validity: Validity::Invalid { witness: Box::new(invented.witness) },
-        ..finding
     }
 }
 

@@ -76,7 +76,6 @@ pub fn run_data(
         adjusted_options: recorded.adjusted_options,
         recorded_settings: recorded.settings,
         durability: judged.durability,
-        unchecked_loss: judged.unchecked_loss,
         purpose: recorded.purpose,
         outcome: Outcome::default(),
         diagnosis: Default::default(),

@@ -1,5 +1,6 @@
 //! The outcome of a run with rounds, from the result of each round.
 
+mod totals;
 mod trend;
 
 use std::cmp::Reverse;
@@ -14,6 +15,7 @@ use splitbrain_spec::{Note, NoteKind, RunSpec};
 use splitbrain_store::Ending;
 use splitbrain_store::rounds::{OldKeyCounts, RoundRecord};
 use splitbrain_support::text::{self, seconds};
+pub use totals::Tally;
 pub use trend::Trend;
 
 use super::workloads::Workloads;
@@ -60,6 +62,9 @@ pub struct RoundCheck {
     /// What was measured, if it is a violated limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub violating_value: Option<String>,
+    /// The round's part of a limit that applies to the sum of all rounds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tally: Option<Tally>,
 }
 
 impl RoundResult {
@@ -86,6 +91,7 @@ impl RoundResult {
         latencies.sort_unstable();
         let operations = workloads.data().flat_map(|it| &it.history.operations);
         let members = workloads.data().filter_map(|it| Some((it.plan.member.clone()?, status(it))));
+        let checks = workloads.data().flat_map(|it| checks(it, &record)).collect();
         RoundResult {
             record: RoundRecord { probed_keys: BTreeSet::new(), ..record },
             outcome,
@@ -94,7 +100,7 @@ impl RoundResult {
                 .then(|| [50, 99].map(|it| latencies[latencies.len() * it / 100])),
             errors: workloads.data().filter_map(error_share).reduce(f64::max),
             faults,
-            checks: workloads.data().flat_map(checks).collect(),
+            checks,
             warnings: Note::warnings(&notes),
             notes: Some(notes),
             workloads: members.collect(),
@@ -144,12 +150,13 @@ fn healthy_latencies(data: &RunData) -> impl Iterator<Item = Duration> {
     })
 }
 
-fn checks(data: &RunData) -> Vec<RoundCheck> {
+fn checks(data: &RunData, record: &RoundRecord) -> Vec<RoundCheck> {
     let row = |name: &str, status, is_excused| RoundCheck {
         name: data.plan.attributed(name),
         status,
         is_excused,
         violating_value: None,
+        tally: None,
     };
     let findings = data.findings.iter().filter(|it| it.role() != Role::Availability).map(|it| {
         let status = match &it.validity {
@@ -163,7 +170,9 @@ fn checks(data: &RunData) -> Vec<RoundCheck> {
         let status = data.outcome.reason(source, &name).map_or(Status::Pass, |it| it.status);
         let limit = data.limits.iter().find(|it| it.limit == name);
         let violating_value = limit.and_then(|it| it.violating_value()).map(String::from);
-        RoundCheck { violating_value, ..row(&name, status, false) }
+        let is_summed = status != Status::Unknown && !record.is_legacy();
+        let tally = is_summed.then(|| Tally::of(&name, data)).flatten();
+        RoundCheck { violating_value, tally, ..row(&name, status, false) }
     });
     findings.chain(expected).collect()
 }
@@ -220,6 +229,11 @@ impl Rounds {
                 }
             }
         }
+        for (limit, total) in self.exceeded_limits() {
+            let message =
+                format!("limit {limit} violated: {} in all rounds", text::thousands(total));
+            reasons.push(Reason::failure(Source::Limit, limit, message));
+        }
         let excessive = RandomFaults::of(&self.faults()).excessive;
         reasons.extend(excessive.into_iter().map(|why| unknown(Source::Fault, "faults", why)));
         let decided =
@@ -239,6 +253,9 @@ impl Rounds {
         let cap = verdicts.next().filter(|first| verdicts.all(|it| it == *first));
         let status = reasons.first().map_or(Status::Pass, |it| it.status);
         let (label, headline) = match (reasons.first(), self.decisive()) {
+            (Some(first), _) if status == Status::Fail && self.count(status) == 0 => {
+                ("limit violated".into(), first.message.clone())
+            }
             (Some(first), Some(round)) if status == Status::Fail => {
                 let rounds = text::count(self.0.len(), "round", "rounds");
                 (
@@ -308,6 +325,7 @@ mod tests {
                 status,
                 is_excused: false,
                 violating_value: None,
+                tally: None,
             }],
             ..RoundResult::default()
         }
@@ -361,6 +379,31 @@ mod tests {
     fn unverified_random_faults_are_counted_over_all_rounds() {
         let status = |passed| outcome(passed, round(Status::Pass, false), &[]).status;
         assert_eq!([18, 19].map(status), [Status::Unknown, Status::Pass]);
+    }
+
+    #[test]
+    fn a_limit_on_a_count_applies_to_the_sum_of_the_rounds() {
+        let mut counted = round(Status::Pass, true);
+        counted.checks[0].name = "lost<=10".into();
+        counted.checks[0].tally = Some(Tally { count: 5, allowed: 10 });
+        let outcome =
+            |rounds| Rounds(vec![counted.clone(); rounds]).outcome(&[], Some(&Ending::Complete));
+        assert_eq!([2, 3].map(|it| outcome(it).status), [Status::Pass, Status::Fail]);
+        assert_eq!(outcome(3).headline, "limit lost<=10 violated: 15 in all rounds");
+    }
+
+    #[test]
+    fn only_upper_limits_on_sums_are_tallied() {
+        let mut data = synthetic::consistent();
+        for (limit, allowed) in [
+            ("lost<=10", Some(10)),
+            ("lost<10", Some(9)),
+            ("lost>=1", None),
+            ("versions-behind<=1", None),
+        ] {
+            data.plan.workload.expect = vec![limit.parse().unwrap()];
+            assert_eq!(Tally::of(limit, &data).map(|it| it.allowed), allowed, "{limit}");
+        }
     }
 
     #[test]

@@ -34,6 +34,10 @@ pub(super) fn of(cause: &Cause) -> &'static str {
              or Quorum Standby before the partition; lengthen the healthy phase before it until there is one, \
              and see Patroni's log"
         }
+        UnknownManager => {
+            "add its failover manager with `--supporting`; if it has none, run `splitbrain report` with \
+             `--failover=false`"
+        }
         Bypass => {
             "if they take no part in failovers, run `splitbrain report` with `--failover=false` or \
              `--applications NAME`; otherwise make them nodes"
@@ -42,6 +46,9 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         ShortPartition(_) => "lengthen the partition, or raise `--rate`",
         PendingFailover(_) => {
             "lengthen the partition, or add `--failover=false` if there is no failover"
+        }
+        SparedRole => {
+            "isolate each role in a phase of its own, with `isolate: leader` and `isolate: follower`"
         }
         NoFailover => "the target has no failover, so limit `recovery` instead",
         ShortBaseline | FewBaselineOperations { .. } => {
@@ -89,7 +96,7 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         }
         HiddenLoss => "use `type: set`, in which no write hides the loss of another",
         HiddenDivergence => "put `settle` directly after that fault, and use several `keys`",
-        Anomaly => "check `linearizable` and `convergent`, and fix what they find first",
+        Anomaly => "check `linearizable`, and fix the violations first",
         NoReplicas => "give the target a `replica-read`, or check `durable` instead of agreement",
         FailedFinalReads => {
             "read the node's log in nodes/; if it recovers slowly, lengthen `settle`"
@@ -114,6 +121,9 @@ pub(super) fn of(cause: &Cause) -> &'static str {
             "connect the command to $SPLITBRAIN_ADDRESSES; only published ports are on localhost"
         }
         UnfinishedCommand => "read the run's command.log, and make the command pass without faults",
+        SingleProcess => {
+            "let several processes load the file at once, without a fixed port or a lock"
+        }
     }
 }
 
@@ -132,6 +142,9 @@ fn of_fault(reason: &Unverified) -> &'static str {
         }
         NoLinkEvidence { .. } | NoPartition { .. } => TEST_FAULTS,
         NoClockChange => "raise the skew, or lengthen the fault",
+        Untraced { .. } => {
+            "run it on Linux 5.5 or later, where `splitbrain doctor` allows clock faults"
+        }
         NoDiskWrite => {
             "write to `{data}` or a container's files after the start, or use `kill` for an in-memory store"
         }

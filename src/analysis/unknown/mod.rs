@@ -39,6 +39,7 @@ pub enum Cause {
     IdleManager,
     /// The same for Patroni in synchronous mode.
     NoSynchronousStandby,
+    UnknownManager,
     Bypass,
 
     // The schedule.
@@ -47,6 +48,8 @@ pub enum Cause {
     /// With the time that a failover may take.
     PendingFailover(Duration),
     NoFailover,
+    /// No partition isolated the leader, or none a follower.
+    SparedRole,
     ShortBaseline,
     ShortFault,
     /// A healthy phase between two faults was too short.
@@ -112,6 +115,7 @@ pub enum Cause {
     EarlyCommand,
     IdleCommand,
     UnfinishedCommand,
+    SingleProcess,
 }
 
 impl Cause {

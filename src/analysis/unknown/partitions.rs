@@ -74,6 +74,11 @@ pub fn of_verdict(plan: &RunSpec, inputs: &Inputs, context: &Context, verdict: &
         context.failover = Failover::Never;
         verdict_in(inputs, &context).kind != Kind::Inconclusive
     };
+    let is_decided_without_roles = || {
+        let mut context = *context;
+        context.requires_roles = false;
+        verdict_in(inputs, &context).kind != Kind::Inconclusive
+    };
     if has(|it| matches!(it, Exercise::Unproven { .. } | Exercise::Crossed { .. })) {
         Cause::UnverifiedFault(None)
     } else if !linearizable.validity.is_valid() && !linearizable.validity.is_invalid() {
@@ -82,6 +87,8 @@ pub fn of_verdict(plan: &RunSpec, inputs: &Inputs, context: &Context, verdict: &
         Cause::NoCapPartition
     } else if served == 0.0 {
         Cause::FailingRequests
+    } else if context.requires_roles && is_decided_without_roles() {
+        Cause::SparedRole
     } else if let Failover::Within(wait) = context.failover
         && has(|it| matches!(it, Exercise::Exercised { .. }))
         && is_decided_without_failover()

@@ -57,8 +57,10 @@ impl Storage {
             storage.add_containers(nodes, need, network, reporting).await
         };
         created.await.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
-        for disk in storage.0.values_mut().filter_map(|it| it.disk.as_mut()) {
+        for (node, own) in &mut storage.0 {
+            let Some(disk) = &mut own.disk else { continue };
             disk.outside = network.outside_files();
+            disk.outside.apply_syncs_with(node, disk.flusher());
         }
         Ok(storage)
     }

@@ -12,7 +12,6 @@ use splitbrain_store::{OUTSIDE_FILES, RunFolder};
 
 pub struct WriteTracing {
     files: Arc<OutsideFiles>,
-    untraced: Option<String>,
 }
 
 impl WriteTracing {
@@ -33,19 +32,20 @@ impl WriteTracing {
         let nodes: Vec<&NodeSpec> = target.nodes.all().iter().filter(is_traced).collect();
         if let Some(reason) = nodes.first().and_then(|_| writes::refusal()) {
             tracing::warn!("writes outside the data directories are not traced: {reason}");
-            return Ok(WriteTracing { files, untraced: has_power_cut.then_some(reason) });
+            files.set_refusal(reason);
+            return Ok(WriteTracing { files });
         }
         for node in nodes {
             let view =
                 View::new(&node.name, node.site.container().is_some(), target.folder.as_deref());
             network.set_tracer(&node.name, files.tracer(view)?);
         }
-        Ok(WriteTracing { files, untraced: None })
+        Ok(WriteTracing { files })
     }
 
     /// Call after the nodes have exited. Writes no file if there is nothing to report.
     pub fn record(self, folder: &RunFolder) -> io::Result<()> {
-        let record = OutsideRecord { files: self.files.finish(), untraced: self.untraced };
+        let record = OutsideRecord { files: self.files.finish(), untraced: None };
         match record == OutsideRecord::default() {
             true => Ok(()),
             false => folder.write_json(OUTSIDE_FILES, &record),

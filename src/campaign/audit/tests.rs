@@ -311,16 +311,11 @@ fn each_anomaly_comes_from_a_check_that_was_violated() {
 }
 
 #[test]
-fn an_expected_verdict_excuses_lost_writes_only_if_no_node_ended() {
+fn an_expected_verdict_excuses_no_lost_write() {
     let ap = result("clean-partitions", synthetic::available());
-    for (nodes_stayed_up, exit) in [(true, Exit::Valid), (false, Exit::Invalid)] {
+    for (loses, exit) in [(true, Exit::Valid), (false, Exit::Invalid)] {
         let mut data = violating(&["durable"]);
-        let kill =
-            splitbrain_plan::search_space::parse_fault("kill: all").filter(|_| !nodes_stayed_up);
-        data.plan
-            .workload
-            .phases
-            .push(splitbrain_spec::PhaseSpec::of_faults(kill, Default::default()));
+        data.plan.workload.tolerance.loses = Some(loses);
         let lossy = result("pause-leader", data);
         assert_eq!(card(&[ap.clone(), lossy], &[Kind::AP]).exit(), exit);
     }

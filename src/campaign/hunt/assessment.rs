@@ -61,7 +61,7 @@ mod tests {
                 status: Status::Unknown,
                 message: String::new(),
                 next_step: None,
-                loss: None,
+                is_of_loss: false,
             };
             let reasons = unknown.iter().map(reason).collect();
             let outcome = Some(splitbrain_analysis::Outcome { reasons, ..Default::default() });

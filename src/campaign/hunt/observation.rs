@@ -10,7 +10,7 @@ use splitbrain_analysis::Recorded;
 use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Proof;
 use splitbrain_faults::{SKIPPED, TriggerEvent};
-use splitbrain_store::node_logs::{LogFile, Logs};
+use splitbrain_store::node_logs::LogFile;
 use splitbrain_store::{CrashPoint, RunFolder};
 
 use super::coverage::VerifiedFault;
@@ -81,9 +81,9 @@ impl Observation {
             causes: Vec::new(),
             has_compacted: points.iter().any(|it| is_about_compaction(&it.file)),
         };
-        let logs = Logs::open(&folder.nodes(), &folder.log_times());
+        // A log that cannot be read confirms nothing.
+        let Ok(logs) = folder.logs() else { return seen };
         for log in LogFile::all(&run.plan.target) {
-            // A log that cannot be read confirms nothing.
             let _ = logs
                 .each_line(&log, |line| seen.add_line(line.time.unwrap_or_default(), line.text));
         }

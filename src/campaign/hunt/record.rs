@@ -57,6 +57,8 @@ pub struct Asked {
     pub expect: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub diverges: Option<Diverges>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub loses: Option<bool>,
     /// It is stored only to be printed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<UserCommand>,
@@ -256,8 +258,11 @@ impl Asked {
             (self.workload.clone(), self.target.clone(), self.set.clone());
         // Most schedules get no CAP verdict, so it is assumed.
         let verdicts: Vec<Kind> = self.expect.iter().filter_map(|it| it.parse().ok()).collect();
-        let tolerance =
-            Tolerance { diverges: self.diverges.clone(), assume: Assumed::weakest(&verdicts) };
+        let tolerance = Tolerance {
+            diverges: self.diverges.clone(),
+            loses: self.loses,
+            assume: Assumed::weakest(&verdicts),
+        };
         let expect = self.expect.iter().filter(|it| it.parse::<Kind>().is_err()).cloned().collect();
         RunRequest {
             workload,
@@ -291,6 +296,7 @@ impl Asked {
         self.expect.iter().for_each(|expected| option("--expect", expected.clone()));
         option("--results", results.to_string());
         words.extend(self.diverges.iter().map(|it| format!("--diverges={it}")));
+        words.extend(self.loses.map(|it| format!("--loses={it}")));
         words.extend(self.overrides.consent.words());
         words.extend(self.keep_going.then(|| "--keep-going".into()));
         words.extend(self.no_shrink.then(|| "--no-shrink".into()));

@@ -143,7 +143,7 @@ fn outcome(record: &Record) -> Outcome {
         status,
         message: headline.clone(),
         next_step,
-        loss: None,
+        is_of_loss: false,
     };
     let reasons = Vec::from_iter((status != Status::Pass).then_some(reason));
     Outcome { status, headline, reasons, ..Outcome::default() }
@@ -228,7 +228,7 @@ fn outlook(asked: &Asked, findings: &[Finding<'_>], coverage: &Coverage) -> (&'s
     };
     let mut runs = findings.iter().filter_map(|it| it.run.as_ref());
     let has_stale_reads = runs.any(|(data, _)| {
-        data.plan.workload.weak_verdict().is_none()
+        !data.plan.workload.may_violate_linearizability()
             && data.outcome.cause.as_ref().is_some_and(|it| it.party == Party::Store)
             && writers_without_majority(data).is_empty()
             && data.findings.iter().all(|it| it.lost_writes == 0)

@@ -149,6 +149,8 @@ fn as_planned(workload: &WorkloadSpec) -> WorkloadSpec {
     let mut planned = workload.as_written();
     planned.rate = workload.load.lowered_from().or(workload.rate);
     planned.load.policy = RatePolicy::default();
+    // It changes the outcome, but not what is measured.
+    planned.tolerance.loses = None;
     planned
 }
 

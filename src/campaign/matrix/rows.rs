@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_checkers::verdict::Kind;
 use splitbrain_plan::{Mistakes, Registry, load_labelled_matrix, load_spec};
-use splitbrain_spec::{RunRequest, RunSpec, TargetRef};
+use splitbrain_spec::{RunRequest, RunSpec, TargetRef, Tolerance};
 
 use super::{Isolated, Pacelc, Row, Standing, System, Uncut, settings};
 
@@ -40,6 +40,10 @@ pub fn systems(
                 workload: row.workload.clone(),
                 target: target.clone(),
                 set: row.settings.iter().map(|(name, value)| format!("{name}={value}")).collect(),
+                tolerance: Tolerance {
+                    loses: row_labels.loses.then_some(true),
+                    ..Tolerance::default()
+                },
                 ..RunRequest::default()
             };
             let plan = load_spec(&request, registry)?;

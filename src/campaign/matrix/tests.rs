@@ -336,7 +336,7 @@ fn a_crash_fails_its_row_although_the_run_is_incomplete_and_a_retry_passes() {
         status: Status::Fail,
         message,
         next_step: None,
-        loss: None,
+        is_of_loss: false,
     }];
     let outcome = Some(Outcome { status: Status::Fail, reasons, ..Outcome::default() });
     let incomplete = Some("the run ended early".into());
@@ -366,7 +366,7 @@ fn a_violation_fails_a_row_unless_an_expected_verdict_excuses_it() {
             status,
             message,
             next_step: None,
-            loss: None,
+            is_of_loss: false,
         }];
         let mut row = row(&[], &[expected], &[kind]);
         row.runs[0].unexcused = Some(if is_excused { Vec::new() } else { reasons.clone() });
@@ -380,8 +380,14 @@ fn a_violation_fails_a_row_unless_an_expected_verdict_excuses_it() {
 fn a_run_with_an_unverified_fault_does_not_count() {
     use splitbrain_analysis::{Outcome, Reason, Source, Status};
     let (name, message, status) = ("faults".into(), "not verified".into(), Status::Unknown);
-    let reasons =
-        vec![Reason { source: Source::Fault, name, status, message, next_step: None, loss: None }];
+    let reasons = vec![Reason {
+        source: Source::Fault,
+        name,
+        status,
+        message,
+        next_step: None,
+        is_of_loss: false,
+    }];
     let mut row = row(&[], &[Kind::CP], &[Kind::CP]);
     assert_eq!(row.standing, Standing::AsExpected);
     row.runs[0].outcome = Some(Outcome { status, reasons, ..Outcome::default() });

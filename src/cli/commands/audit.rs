@@ -40,7 +40,7 @@ fn base_request(target: &TargetArgs, arguments: &AuditArguments) -> Result<RunRe
     let Selection { target, set } = discover::select(target, TargetUse::Run)?;
     let workload = arguments.workload.as_deref().map(workload_setting);
     let set = workload.into_iter().chain(set).collect();
-    let tolerance = arguments.diverges.tolerance();
+    let tolerance = arguments.tolerance.flags();
     let mut request =
         RunRequest { target: target.unwrap_or_default(), set, tolerance, ..RunRequest::default() };
     arguments.overrides.apply(&mut request);

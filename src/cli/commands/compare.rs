@@ -18,6 +18,7 @@ use splitbrain_support::heartbeat::analysing;
 use splitbrain_support::screen::{Detail, Screen, say, wrap};
 use splitbrain_support::text;
 
+use super::report::unjudged;
 use super::{harness_error, refuse};
 use crate::cli::CompareArguments;
 
@@ -131,8 +132,8 @@ fn pairs(runs: [&Workloads; 2]) -> Result<Vec<Pair<'_>>, String> {
 
 /// Prints both headlines if the table does not explain the exit code.
 fn explained_exit(pair: Pair, names: &[String; 2]) -> Exit {
-    let runs = pair.map(|(data, summary)| Compared::of(data, summary));
-    if runs[0].outcome != runs[1].outcome || runs.iter().any(|it| it.if_expected != Status::Pass) {
+    let runs = pair.map(|(data, _)| Compared::of(data));
+    if runs.iter().any(|it| it.outcome != Status::Pass) {
         for ((data, _), name) in pair.into_iter().zip(names) {
             let Outcome { status, headline, .. } = &data.outcome;
             let line = text::plain(&format!("{name}: {}: {headline}", status.as_str()));
@@ -155,18 +156,15 @@ fn print_json(value: &impl Serialize) -> Result<(), Exit> {
 #[derive(Debug, Clone, Copy)]
 pub struct Compared {
     pub outcome: Status,
-    /// The status if its verdict is expected.
-    pub if_expected: Status,
     pub verdict: Kind,
     pub requires_verdict: bool,
 }
 
 impl Compared {
-    pub fn of(data: &RunData, summary: &Summary) -> Compared {
+    pub fn of(data: &RunData) -> Compared {
         let is_expected = expect::verdicts(&data.plan.workload.expect).next().is_some();
         Compared {
             outcome: data.outcome.status,
-            if_expected: summary.status(),
             verdict: data.verdict.kind,
             requires_verdict: is_expected || asks_for_cap(data),
         }
@@ -174,18 +172,13 @@ impl Compared {
 }
 
 pub fn exit(runs @ [first, second]: [Compared; 2]) -> Exit {
-    use Status::{Fail, Pass, Unknown};
+    use Status::{Fail, Pass};
     let has_verdicts = runs.iter().all(|it| it.verdict != Kind::Inconclusive);
     let is_same = first.verdict == second.verdict;
     match (first.outcome, second.outcome) {
         _ if has_verdicts && !is_same => Exit::Invalid,
-        (Pass, Fail) | (Fail, Pass) => Exit::Invalid,
+        (_, Fail) | (Fail, Pass) => Exit::Invalid,
         (Pass, Pass) if is_same || !runs.iter().any(|it| it.requires_verdict) => Exit::Valid,
-        (Fail, Fail) if has_verdicts => match (first.if_expected, second.if_expected) {
-            (Unknown, _) | (_, Unknown) => Exit::Unknown,
-            (Pass, Fail) | (Fail, Pass) => Exit::Invalid,
-            _ => Exit::Valid,
-        },
         _ => Exit::Unknown,
     }
 }
@@ -209,8 +202,7 @@ fn judged(path: &Path, results: &Path, json: bool) -> Result<Workloads, Exit> {
     let mut views = plan.views();
     recorded::require_workload(&views, selected).map_err(refuse)?;
     views.retain(|view| selected.is_none() || view.member.as_deref() == selected);
-    analysing(|| Workloads::judge(&folder, views))
-        .map_err(|error| harness_error(format!("{shown}: {error:#}")))
+    analysing(|| Workloads::judge(&folder, views)).map_err(|error| unjudged(path, &error))
 }
 
 #[cfg(test)]
@@ -221,28 +213,24 @@ mod tests {
     fn the_exit_code_follows_the_outcomes_and_the_verdicts() {
         use Kind::{AP, CP, Inconclusive};
         use Status::{Fail, Pass, Unknown};
-        let run = |verdict, outcome, if_expected| Compared {
+        let run = |verdict, outcome| Compared {
             outcome,
-            if_expected,
             verdict,
             requires_verdict: verdict != Inconclusive,
         };
-        let (cp, ap, kills) =
-            (run(CP, Pass, Pass), run(AP, Fail, Pass), run(Inconclusive, Pass, Pass));
-        let crash = run(Inconclusive, Fail, Fail);
+        let (cp, ap, kills) = (run(CP, Pass), run(AP, Fail), run(Inconclusive, Pass));
+        let crash = run(Inconclusive, Fail);
         for (first, second, expected) in [
             (cp, cp, Exit::Valid),
-            (ap, ap, Exit::Valid),
             (kills, kills, Exit::Valid),
             (kills, Compared { requires_verdict: false, ..cp }, Exit::Valid),
-            (cp, run(AP, Pass, Pass), Exit::Invalid),
-            (ap, run(AP, Pass, Pass), Exit::Invalid),
-            (ap, run(AP, Fail, Fail), Exit::Invalid),
+            (cp, run(AP, Pass), Exit::Invalid),
+            (ap, run(AP, Pass), Exit::Invalid),
+            (ap, ap, Exit::Invalid),
             (kills, crash, Exit::Invalid),
-            (crash, crash, Exit::Unknown),
+            (crash, crash, Exit::Invalid),
             (cp, kills, Exit::Unknown),
-            (cp, run(CP, Unknown, Unknown), Exit::Unknown),
-            (ap, run(AP, Fail, Unknown), Exit::Unknown),
+            (cp, run(CP, Unknown), Exit::Unknown),
         ] {
             assert_eq!(
                 [[first, second], [second, first]].map(exit),
@@ -250,5 +238,7 @@ mod tests {
                 "{first:?} {second:?}"
             );
         }
+        let unknown = run(AP, Unknown);
+        assert_eq!([[unknown, ap], [ap, unknown]].map(exit), [Exit::Invalid, Exit::Unknown]);
     }
 }

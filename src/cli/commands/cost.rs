@@ -36,7 +36,7 @@ fn measure(arguments: &CostArgs, verbose: u8) -> Result<Exit, Exit> {
         RunRequest { workload: workload.into(), target, set, fault, seed, ..RunRequest::default() };
     let mut planned = loading::planned_with(&request, &RunOptions::default())?;
     // The write-once keys would be a large part of the load that is measured.
-    planned.plan.remove_durable();
+    planned.plan.omit_evidence();
     let settings = RunSettings::new(&arguments.results, json, verbose);
     let data = play(planned, &settings, Purpose::Measure, None)?.workloads.into_worst();
     Ok(if workload == REGIONS { say_regions(&data, json) } else { say_cost(&data, json) })

@@ -16,7 +16,7 @@ use splitbrain_campaign::queue::Queue;
 use splitbrain_checkers::verdict::Kind as VerdictKind;
 use splitbrain_plan::load_spec;
 use splitbrain_report::demo::{Demo, DemoRow, Design, Observed};
-use splitbrain_spec::{RunRequest, quoted};
+use splitbrain_spec::{RunRequest, Tolerance, quoted};
 use splitbrain_store::{RunFolder, VERDICT, private, write_atomically};
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::{Screen, say};
@@ -43,6 +43,11 @@ struct Mode {
 impl Mode {
     fn has_partitions(&self) -> bool {
         self.workload != "single"
+    }
+
+    /// Whether its design loses acknowledged writes that no other write replaces.
+    fn loses_writes(&self) -> bool {
+        self.name == "failover-async"
     }
 }
 
@@ -247,6 +252,7 @@ fn child_run(mode: &Mode, seed: u64, rate: f64, results: &Path) -> Result<ChildR
         target: "reference".into(),
         set: vec![format!("mode={}", mode.name)],
         seed: Some(seed),
+        tolerance: Tolerance { loses: mode.loses_writes().then_some(true), ..Tolerance::default() },
         ..RunRequest::default()
     };
     let mut plan = with_registry(|registry| load_spec(&request, registry))?;

@@ -138,6 +138,7 @@ fn of_a_cluster(
     // A survey would add agents to pods.
     if !target.has_pods() {
         runtime.block_on(discovery::survey(&mut target)).map_err(refuse)?;
+        target.survey.hazards = runtime.block_on(discovery::hazards(&target));
     }
     let mut checks = runtime.block_on(attach::examine_cluster(&target)).map_err(harness_error)?;
     for (label, found) in target.overview() {

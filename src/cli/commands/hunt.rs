@@ -78,7 +78,8 @@ fn hunted(
         command: options.command.given(),
         overrides: given.overrides,
         expect: options.expect.clone(),
-        diverges: options.diverges.tolerance().diverges,
+        diverges: options.tolerance.flags().diverges,
+        loses: options.tolerance.flags().loses,
         project: None,
     };
     let planner = &Planner::new(registry(), asked.command.clone());

@@ -56,18 +56,12 @@ pub(crate) fn execute(target: &TargetArgs, arguments: &MatrixArguments) -> Exit 
     if let Some(folder) = arguments.collect.iter().find(|folder| !folder.is_dir()) {
         return refuse(format!("--collect: {} is not a directory", folder.display()));
     }
-    let plans =
-        systems.iter().filter(|it| measures && it.missing.is_empty()).filter_map(System::plan);
-    if let Err(exit) =
-        plans.filter(|it| it.target.is_attached()).try_for_each(consent::reject_unfenced)
-    {
-        return exit;
-    }
-    let measured = systems.iter().filter(|it| measures && it.missing.is_empty());
-    let mut plans =
-        measured.flat_map(|it| &it.rows).map(|row| &row.plan).filter(|it| it.target.is_attached());
-    if let Err(exit) = plans.try_for_each(consent::reject_row) {
-        return exit;
+    for system in systems.iter().filter(|it| measures && it.missing.is_empty()) {
+        let rows = system.rows.iter().map(|row| &row.plan);
+        let isolated = system.isolated.iter().map(|row| &row.plan);
+        if let Err(exit) = consent::reject_rows(&Vec::from_iter(rows.chain(isolated))) {
+            return exit;
+        }
     }
     let results = match splitbrain_store::private::create_parents(&arguments.results)
         .and_then(|()| arguments.results.canonicalize())

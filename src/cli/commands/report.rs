@@ -14,7 +14,7 @@ use splitbrain_plan::rounds;
 use splitbrain_report::conclude::conclude_views;
 use splitbrain_report::conclude::rounds::conclude as conclude_rounds;
 use splitbrain_spec::{Assumed, FailoverFlags, ReportFlags, RunSpec, Tolerance, quoted};
-use splitbrain_store::DamagedLine;
+use splitbrain_store::Damage;
 use splitbrain_store::RunFolder;
 use splitbrain_support::exit::Exit;
 use splitbrain_support::heartbeat::analysing;
@@ -22,7 +22,7 @@ use splitbrain_support::screen::{inform, say};
 
 use super::run::{self, RunSettings};
 use super::{audit, harness_error, hunt, refuse, suite};
-use crate::cli::DivergesOption;
+use crate::cli::ToleranceOptions;
 pub use crate::cli::compat::commands::report;
 use crate::cli::prepare::criteria::Criteria;
 
@@ -41,7 +41,7 @@ pub(crate) struct ReportArgs {
     #[arg(long, value_name = "VERDICT")]
     pub assume: Option<Assumed>,
     #[command(flatten)]
-    pub diverges: DivergesOption,
+    pub tolerance: ToleranceOptions,
     #[command(flatten)]
     pub cluster: FailoverFlags,
     /// Also estimate the yearly downtime caused by N such partitions
@@ -62,7 +62,7 @@ pub(crate) fn execute(arguments: &ReportArgs) -> Exit {
     let (run, workload) = recorded::split_workload(&arguments.run);
     let criteria = Criteria {
         expect: &arguments.expect,
-        tolerance: Tolerance { assume: arguments.assume, ..arguments.diverges.tolerance() },
+        tolerance: Tolerance { assume: arguments.assume, ..arguments.tolerance.flags() },
         cluster: &arguments.cluster,
         workload,
     };
@@ -84,7 +84,7 @@ pub(crate) fn execute(arguments: &ReportArgs) -> Exit {
     let exit = match kind {
         Kind::Run => report_run(&directory, &criteria, arguments),
         _ if has_options => refuse(format!(
-            "{shown} is {}. `--expect`, `--assume`, `--diverges`, `--failover`, `--applications` and \
+            "{shown} is {}. `--expect`, `--assume`, `--loses`, `--diverges`, `--failover`, `--applications` and \
              `--cuts-per-year` require one of the runs in it",
             match kind {
                 Kind::Audit => "an audit",
@@ -136,6 +136,9 @@ fn report_run(directory: &Path, criteria: &Criteria, arguments: &ReportArgs) -> 
         Ok(folder) => folder,
         Err(error) => return refuse(format!("{}: {error}", directory.display())),
     };
+    if let Err(error) = folder.verify_lines() {
+        return unjudged(folder.path(), &error.into());
+    }
     if !folder.has_history() {
         return refuse(format!("{}: nothing was recorded", folder.path().display()));
     }
@@ -170,16 +173,17 @@ fn report_run(directory: &Path, criteria: &Criteria, arguments: &ReportArgs) -> 
                 &conclusion,
             )
         }
-        Err(error) => match error.chain().find_map(DamagedLine::of) {
-            // The stored reports stay, because they were made from the whole recording.
-            Some(damage) => {
-                let directory = folder.path().display();
-                say(format!(
-                    "splitbrain: the outcome of {directory} is unknown: {damage}. Restore that file"
-                ));
-                Exit::Unknown
-            }
-            None => harness_error(format!("{}: {error:#}", folder.path().display())),
-        },
+        // The stored reports stay, because they were made from the whole recording.
+        Err(error) => unjudged(folder.path(), &error),
     }
+}
+
+/// Prints why a stored run cannot be judged. One with a damaged file is unknown.
+pub(super) fn unjudged(directory: &Path, error: &anyhow::Error) -> Exit {
+    let directory = directory.display();
+    let Some(damage) = error.chain().find_map(Damage::of) else {
+        return harness_error(format!("{directory}: {error:#}"));
+    };
+    say(format!("splitbrain: the outcome of {directory} is unknown: {damage}. Restore that file"));
+    Exit::Unknown
 }

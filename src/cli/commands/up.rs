@@ -12,7 +12,7 @@ use splitbrain_run::console::protocol::Status;
 use splitbrain_run::console::web::Assets;
 use splitbrain_run::console::{Console, Planner, Rejection, WORKLOAD_FILE, Web};
 use splitbrain_spec::command::UserCommand;
-use splitbrain_spec::{Check, PhaseSpec, RatePolicy, RunRequest, RunSpec, quoted};
+use splitbrain_spec::{Check, Overrides, PhaseSpec, RatePolicy, RunRequest, RunSpec, quoted};
 use splitbrain_store::PLAN;
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen;
@@ -55,11 +55,11 @@ fn session(
         target: target.unwrap_or_else(|| default_target.into()),
         set,
         seed: Some(arguments.seed.unwrap_or_else(|| rand::random::<u32>().into())),
+        overrides: Overrides { cluster: options.cluster.clone(), ..Overrides::default() },
         ..RunRequest::default()
     };
     let mut plan = prepared(&request, arguments)?;
-    plan.request.overrides.consent.allow_two_primaries = options.allow_two_primaries;
-    plan.request.overrides.consent.allow_damage = options.allow_damage;
+    plan.request.overrides.consent = options.consent;
     let settings = RunSettings::new(&arguments.results, arguments.json, verbose);
     let settings = RunSettings { yes: arguments.yes, ..settings };
     let limit = options.command_timeout.or(Some(COMMAND_LIMIT));

@@ -56,7 +56,7 @@ pub(super) fn report_args(arguments: &ReportArguments) -> ReportArgs {
     let ReportArguments { run, expect, cuts_per_year } = arguments;
     let (run, expect) = (run.clone(), expect.clone());
     ReportArgs {
-        diverges: Default::default(),
+        tolerance: Default::default(),
         assume: None,
         cluster: Default::default(),
         run,

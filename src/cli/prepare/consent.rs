@@ -18,8 +18,6 @@ use splitbrain_support::screen::{say, warn, wrap_beside};
 use splitbrain_support::{duration, engine, text};
 use tokio::runtime::Runtime;
 
-pub(crate) use self::damage::reject_row;
-pub(crate) use self::managers::reject_unfenced;
 use crate::cli::commands::{refuse, runtime};
 
 /// A label with its text. A row without a text is omitted.
@@ -109,6 +107,17 @@ pub fn ask(plan: &mut RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
     Ok(())
 }
 
+/// For `matrix`, which has no confirmation, and whose rows follow each other on one existing cluster.
+pub(crate) fn reject_rows(rows: &[&RunSpec]) -> Result<(), Exit> {
+    let Some(first) = rows.first().filter(|it| it.target.is_attached()) else { return Ok(()) };
+    let (mut target, runtime) = (first.target.clone(), runtime()?);
+    runtime.block_on(discovery::survey(&mut target)).map_err(refuse)?;
+    managers::reject_unfenced(&target.survey)?;
+    target.survey.hazards = runtime.block_on(discovery::hazards(&target));
+    rows.iter()
+        .try_for_each(|&row| damage::reject_row(&RunSpec { target: target.clone(), ..row.clone() }))
+}
+
 /// The kinds of its faults that end a process, quoted.
 fn ending_kinds(plan: &RunSpec) -> Vec<String> {
     let ending = plan
@@ -122,6 +131,9 @@ fn ending_kinds(plan: &RunSpec) -> Vec<String> {
 fn survey(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), Exit> {
     let planned = plan.all_changes();
     fit_to_cluster(plan, runtime).map_err(refuse)?;
+    if plan.command.is_none() && plan.workload.faults().next().is_some() {
+        plan.target.survey.hazards = runtime.block_on(discovery::hazards(&plan.target));
+    }
     outlook::say_changes(plan.all_changes().iter().filter(|it| !planned.contains(it)));
     Ok(())
 }
@@ -129,6 +141,10 @@ fn survey(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), Exit> {
 /// Surveys an existing cluster, and fits the plan to its roles and to the login's permissions.
 pub(crate) fn fit_to_cluster(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), String> {
     runtime.block_on(discovery::survey(&mut plan.target))?;
+    // Each fault that a command injects is checked then. Planned ones are checked once, before a campaign's first run.
+    if plan.command.is_some() {
+        plan.target.survey.hazards = runtime.block_on(discovery::hazards(&plan.target));
+    }
     runtime.block_on(attach::check_shell_writes(plan))?;
     runtime.block_on(drivers::emulation::fit_to_login(plan));
     plan_file::fit_to_shards(plan);

@@ -67,7 +67,7 @@ pub(crate) fn planned_by(
 ) -> Result<Planned, Exit> {
     let request = &mut request.clone();
     options.overrides().apply(request);
-    request.tolerance = Tolerance { assume: options.assume, ..options.diverges.tolerance() };
+    request.tolerance = Tolerance { assume: options.assume, ..options.tolerance.flags() };
     let recorded = stored_plan(&request.workload);
     if let Some(file) = recorded {
         let mut planned = replay::planned(&file, request)?;

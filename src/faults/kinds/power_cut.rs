@@ -137,10 +137,11 @@ impl Ongoing for PoweredOff {
         for volume in volumes.off {
             damage.push((label(&volume), volume.disk.power_on_with_damage(survivors).await?));
         }
-        let mut sync_callers = None;
+        let (mut sync_callers, mut untraced) = (None, None);
         if let Some((_, server)) = context.affected().next() {
             let (outside, nodes) = (Arc::clone(&server.disk()?.outside), context.nodes.clone());
             sync_callers = outside.take_sync_callers(&nodes);
+            untraced = outside.refusal().map(|detail| Unverified::Untraced { detail });
             tokio::task::spawn_blocking(move || outside.note_power_cut(&nodes)).await?;
         }
         context.each(|server| server.set_powered(true)).await?;
@@ -152,7 +153,8 @@ impl Ongoing for PoweredOff {
         let lost: Vec<Lost> = damage.iter().map(|(_, damage)| damage.lost).collect();
         // A database that keeps its files elsewhere would survive any power cut.
         let is_unused = damage.iter().all(|(_, damage)| !damage.was_written);
-        let unverified = volumes.spared.or(is_unused.then_some(Unverified::NoDiskWrite));
+        let unverified =
+            volumes.spared.or(is_unused.then_some(Unverified::NoDiskWrite)).or(untraced);
         let dropped = Dropped::of(&damage).map(|it| it.with_sync_callers(sync_callers));
         Ok((evidence(&lost).into(), Effect { unverified, dropped, trigger: None }))
     }

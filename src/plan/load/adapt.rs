@@ -44,7 +44,6 @@ pub fn adapt(context: &Context, draft: &mut Draft, cluster: &Cluster) -> fault_f
         // Validation rejects any other request for the leader in `--fault`.
         draft.workload.isolate_any();
     }
-    adapt::durability(draft, !has_own_faults);
     if draft.workload.clients == 0 && !draft.places.contains_key(&Subject::Checks) {
         draft.workload.checks.clear();
     }

@@ -9,7 +9,7 @@ use crate::workload::{Draft, running_time};
 /// A field's name, and its value for people. `None` if it does not apply to the workload.
 type Field = (&'static str, fn(&WorkloadSpec) -> Option<String>);
 
-const FIELDS: [Field; 13] = [
+const FIELDS: [Field; 14] = [
     ("type", |it| Some(it.data_type.name.into())),
     ("promise", |it| it.promise.clone()),
     ("keys", |it| Some(it.keys.to_string())),
@@ -29,16 +29,8 @@ const FIELDS: [Field; 13] = [
         Some(Some(network.to_string()).filter(|it| !it.is_empty()).unwrap_or("no delay".into()))
     }),
     ("assume", |it| Some(it.tolerance.assume?.kind().to_string())),
-    ("diverges", |it| {
-        Some(
-            it.tolerance
-                .fields()
-                .find(|it| it.0 == "diverges")
-                .filter(|_| it.checks_agreement())?
-                .1
-                .to_string(),
-        )
-    }),
+    ("diverges", |it| Some(it.tolerance.diverges.as_ref()?.to_string())),
+    ("loses", |it| Some(it.tolerance.loses?.to_string())),
     ("transaction", |it| it.has_transactions().then(String::new)),
 ];
 

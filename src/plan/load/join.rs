@@ -2,7 +2,8 @@
 
 use splitbrain_faults::FaultSpec;
 use splitbrain_faults::kinds::restart::Settings;
-use splitbrain_spec::{Member, PhaseSpec, RunSpec};
+use splitbrain_spec::Partition::{GroupsRandom, HalvesRandom, IsolateOne, Minority};
+use splitbrain_spec::{Member, PhaseSpec, RunSpec, WorkloadSpec};
 use splitbrain_support::document::mistakes::{Mistake, Mistakes};
 use splitbrain_support::document::source::Place;
 
@@ -31,7 +32,8 @@ pub fn collect(
         let named = |it: Mistake| Mistake { message: Member::attribute(name, &it.message), ..it };
         mistakes.extend(own.into_iter().map(named));
     }
-    let all = Vec::from_iter(results.into_iter().flatten());
+    let mut all = Vec::from_iter(results.into_iter().flatten());
+    share_aims(&mut all);
     let is_complete = all.len() == names.len();
     for (position, loaded) in all.iter().enumerate() {
         let unused = (position == 0 && is_complete).then(|| unused_setting(&all)).flatten();
@@ -42,6 +44,33 @@ pub fn collect(
         }
     }
     if is_complete && mistakes.is_empty() { Ok(all) } else { Err(Mistakes::new(mistakes)) }
+}
+
+/// A CAP verdict aims random partitions at roles. The workloads that require none get the same partitions.
+fn share_aims(all: &mut [Loaded]) {
+    let random = |workload: &WorkloadSpec| {
+        let shapes = workload.faults().filter_map(FaultSpec::shape);
+        shapes
+            .filter(|it| matches!(it, IsolateOne | Minority | HalvesRandom | GroupsRandom(_)))
+            .count()
+    };
+    let kinds =
+        |workload: &WorkloadSpec| Vec::from_iter(workload.faults().map(|it| it.fault.clone()));
+    let Some(aimed) = all.iter().map(|it| &it.plan.workload).min_by_key(|it| random(it)).cloned()
+    else {
+        return;
+    };
+    let others = all.iter_mut().map(|it| &mut it.plan.workload);
+    for workload in others.filter(|it| random(it) > random(&aimed) && kinds(it) == kinds(&aimed)) {
+        let mut models = aimed.faults();
+        for phase in &mut workload.phases {
+            phase.change_faults(|fault| {
+                if let Some(model) = models.next() {
+                    (fault.target, fault.drawn) = (model.target.clone(), model.drawn.clone());
+                }
+            });
+        }
+    }
 }
 
 /// The message and the hint for a shared setting that every workload overrides.

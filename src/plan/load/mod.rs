@@ -10,6 +10,7 @@ mod files;
 mod input;
 mod join;
 pub mod kinds;
+mod lenient_commands;
 mod member_settings;
 mod node_count;
 mod other_target;

@@ -128,7 +128,6 @@ pub(super) fn draft(workload: &WorkloadSpec, name: &str, seed: u64) -> Read<Draf
         Subject::Timeout,
         Subject::Checks,
         Subject::Check(Check::Available),
-        Subject::Check(Check::Convergent),
     ] {
         draft.put(field, &(0..0));
     }

@@ -8,6 +8,7 @@ use splitbrain_spec::{Adaptation, Check, Decisions, RunSpec};
 use splitbrain_support::document::mistakes::Mistakes;
 use splitbrain_support::text;
 
+use super::input::Read;
 use super::read::{Configured, Inputs};
 use super::{Context, Loaded};
 use crate::rules::admin;
@@ -24,9 +25,11 @@ pub fn resolve(
     let may_await_recovery =
         workload.as_ref().is_some_and(|read| read.value.entry("await-recovery").is_none());
     let lists_available = workload.as_ref().is_some_and(|read| read.value.lists(Check::Available));
-    let lists_convergent =
-        workload.as_ref().is_some_and(|read| read.value.lists(Check::Convergent));
-    let has_default_checks = workload.as_ref().is_some_and(|read| read.value.has_default_checks);
+    // A built-in workload is for any target, so it cannot insist on replica reads.
+    let requires_agreement = workload.as_ref().is_some_and(|Read { value: draft, .. }| {
+        !draft.adapts()
+            && [Check::Convergent, Check::EVENTUAL].into_iter().any(|it| draft.lists(it))
+    });
     let is_finding = workload.as_ref().is_some_and(|read| read.value.is_finding());
     let is_as_written = !is_built_in && request.time.is_none() && request.fault.is_empty();
     let phase_lines = workload.as_ref().filter(|_| is_as_written).map(phase_lines::find);
@@ -69,10 +72,7 @@ pub fn resolve(
     plan.decisions = decisions::decide(&plan, features.as_deref(), built_in);
     plan.decisions.watches_replicas = true;
     plan.decisions.awaits_evidence = true;
-    plan.decide_loss_tracking();
-    plan.decisions.ordinary_final_reads = plan.target.has_driver("external")
-        && plan.target.replication.replica_reads.is_none()
-        && !plan.workload.checks_agreement();
+    plan.cover_whole_run();
     plan.decisions.expects_leader =
         unasked.is_some_and(|(recipe, settings)| !recipe.is_leaderless(&settings));
     plan.decisions.writes_once = decisions::writes_once(&plan, is_built_in);
@@ -87,9 +87,7 @@ pub fn resolve(
     plan.decisions.advisory_available = plan.workload.checks.contains(&Check::Available)
         && !lists_available
         && expect::verdicts(&plan.workload.expect).next().is_none();
-    plan.decisions.advisory_convergent =
-        plan.workload.checks.contains(&Check::Convergent) && !lists_convergent;
-    plan.decisions.omits_agreement = !has_default_checks && plan.implies_agreement_if_weak();
+    plan.decisions.advisory_convergent = !requires_agreement;
     plan.decisions.phase_lines = phase_lines.unwrap_or_default();
     plan.decisions.title = title;
     plan.decisions.known_failure = known_failure.unwrap_or_default();

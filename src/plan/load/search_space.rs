@@ -104,8 +104,7 @@ impl Loaded {
         let written = written.as_ref()?;
         let workload = &mut plan.workload;
         if !written.contains(&Subject::Checks) {
-            workload.checks.retain(|check| ![Check::Available, Check::Durable].contains(check));
-            workload.checks.extend(workload.data_type.stores_data().then_some(Check::Durable));
+            workload.checks.retain(|check| *check != Check::Available);
         }
         if plan.command.is_some() {
             workload.phases.splice(..1, [COMMAND_SETUP, COMMAND_GRACE].map(PhaseSpec::healthy));

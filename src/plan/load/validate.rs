@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use splitbrain_spec::WorkloadSpec;
 use splitbrain_spec::workload::expect::Quantity;
+use splitbrain_spec::{TargetSpec, WorkloadSpec};
 
 use super::input::Read;
 use super::read::Configured;
@@ -13,7 +13,7 @@ use crate::rules::{self, Problem, Subject};
 use crate::target::fault_options;
 use crate::target::recipe::Recipe;
 use crate::workload::script::sql;
-use crate::workload::{Draft, expectations, fault_flag, regions};
+use crate::workload::{Draft, expectations, fault_flag, regions, verdict};
 
 /// Fault options and `--expect` are validated as they are applied, so this also completes the workload.
 pub fn validate(
@@ -38,15 +38,29 @@ pub fn validate(
     problems.extend(target.and_then(|it| rules::retried_transactions(&draft.workload, it)));
     report_at_flags(context, &mut problems, fault_flags);
     suggest_alternatives(context, &mut problems, &draft.workload, configured);
+    let is_valid = problems.is_empty();
     for problem in problems {
         reader.refuse(&place(draft, &problem.subject), problem.message, problem.accepted);
     }
+    super::lenient_commands::refuse(reader, draft);
 
     let cluster = &configured.cluster;
     let regions = cluster.nodes.as_ref().map(|it| regions::members(draft, it)).unwrap_or_default();
     expectations::replace_verdicts(&arguments.expect, draft);
     let (workload, unclear) = (&mut draft.workload, draft.unclear);
     expectations::add(line, &arguments.expect, workload, unclear, cluster, &regions);
+    if is_valid {
+        let topology = cluster.nodes.as_ref().filter(|_| has_replaceable_leader(configured));
+        let spared = topology.and_then(|it| verdict::ensure_roles(draft, it).err());
+        if let Some(Problem { subject, message, accepted }) =
+            spared.or(verdict::idle_availability(draft))
+        {
+            match context.is_built_in {
+                true => line.refuse(&arguments.workload, message, accepted),
+                false => reader.refuse(&place(draft, &subject), message, accepted),
+            }
+        }
+    }
     if draft.workload.limits(Quantity::MessagesPerOp)
         && recipe.is_some()
         && context.maelstrom().is_none()
@@ -78,6 +92,14 @@ pub fn validate(
             .iter()
             .for_each(|script| sql::check(reader, script, target.driver_name()));
     }
+}
+
+/// Only the run shows whether an external driver reports a leader, or which storage node leads.
+fn has_replaceable_leader(Configured { cluster, target, .. }: &Configured) -> bool {
+    let is_known = |it: &TargetSpec| !it.has_driver("external") && !it.nodes.has_storage();
+    !cluster.no_primary
+        && cluster.traits.failover != Some(false)
+        && target.as_ref().is_some_and(is_known)
 }
 
 /// Reports and removes the problems of faults that `--fault` added.

@@ -9,7 +9,7 @@ use splitbrain_faults::{FaultSpec, Roles};
 use splitbrain_spec::config::failover::FAILOVER_WAIT;
 use splitbrain_spec::config::recorded::RecordedSettings;
 use splitbrain_spec::workload::expect;
-use splitbrain_spec::workload::expect::{LatencyWindow, Limit, Quantity};
+use splitbrain_spec::workload::expect::Quantity;
 use splitbrain_spec::{
     Check, FAILOVER_ADVICE, Note, PartKind, Partition, PhaseSpec, RunSpec, TargetSpec, cap_phases,
     fail_fast,
@@ -76,9 +76,6 @@ fn of_workload(plan: &RunSpec) -> Vec<Note> {
         let early = BTreeSet::from_iter(phases.iter().filter_map(early_heal_note));
         lines.extend(early.into_iter().map(Note::info));
     }
-    if phases.iter().any(PhaseSpec::is_fault) {
-        lines.extend(expect::limits(&plan.workload.expect).filter_map(window_note));
-    }
     if plan.command.is_some() && !phases.iter().any(PhaseSpec::is_fault) {
         lines.push(match plan.tests_after_recovery() {
             true => Note::warning("`command` cannot pass: the workload has no fault"),
@@ -117,17 +114,6 @@ fn early_heal_note(phase: &PhaseSpec) -> Option<String> {
             "`{fault}` starts with its phase and heals after {time}. To start it later instead, \
              use `from: {time}`"
         )
-    })
-}
-
-/// For a latency limit that names no window.
-fn window_note(limit: &Limit) -> Option<Note> {
-    (limit.figure.is_latency() && limit.named_window.is_none()).then(|| {
-        let whole = limit.text_in(LatencyWindow::WholeRun);
-        Note::info(format!(
-            "`{limit}` covers only the time {}. `{whole}` includes the faults",
-            limit.window()
-        ))
     })
 }
 

@@ -36,7 +36,7 @@ pub fn of(plan: &RunSpec) -> Values {
     conceal_tree(&mut to_tree(plan))
 }
 
-/// The plan with a reference in place of each secret.
+/// The plan with each secret replaced by a reference.
 ///
 /// # Errors
 /// If that is no valid plan.
@@ -130,7 +130,7 @@ fn originals(plan: &RunSpec, registry: &Registry) -> Vec<RunSpec> {
     workloads.into_iter().find_map(load).into_iter().chain(of_target).collect()
 }
 
-/// Reports what the `original` has in the place of each reference, where the text around it is the same.
+/// Reports the value of each reference in the `original`, where the text around it is the same.
 fn compare(stored: &Json, original: &Json, report: &mut impl FnMut(String, &str)) {
     match (stored, original) {
         (Json::Object(stored), _) => {

@@ -3,13 +3,15 @@
 use splitbrain_checkers::history::Name;
 use splitbrain_faults::kinds::partition::shape::dealt;
 use splitbrain_faults::{Choice, FaultTarget, Spelling};
+use splitbrain_spec::workload::expect::verdicts;
 pub use splitbrain_spec::workload::phase_yaml::in_yaml;
 use splitbrain_spec::workload::phase_yaml::{joined, written_phase};
-use splitbrain_spec::{Load, Partition, PhaseSpec, RatePolicy, TargetRef, WorkloadSpec};
+use splitbrain_spec::{Check, Load, Partition, PhaseSpec, RatePolicy, TargetRef, WorkloadSpec};
 use splitbrain_support::duration::format as time;
 use splitbrain_workload::types::shell::Shell;
 use splitbrain_workload::{AUTO_WRITES_PER_KEY, HOLD, Transaction};
 
+use crate::workload::checks::usual;
 use crate::workload::load::UP_TO;
 use crate::workload::{AUTO, script};
 
@@ -84,6 +86,26 @@ pub fn workload_yaml(
     text + &schedule + &options
 }
 
+/// A listed `available` requires a CAP verdict, so it is written only where the phases allow one.
+fn check_field(workload: &WorkloadSpec) -> String {
+    let mut checks = workload.supported_checks();
+    let isolates_leader =
+        workload.faults().any(|it| it.shape() == Some(&Partition::IsolatePrimary));
+    let is_required =
+        workload.wants_cap_verdict() && (isolates_leader || verdicts(&workload.expect).count() > 0);
+    if !is_required && checks.contains(&Check::Available) {
+        if checks == usual(workload, workload.has_reads()) {
+            return String::new();
+        }
+        checks.retain(|check| *check != Check::Available);
+    }
+    let words = checks.into_iter().map(|check| match check {
+        check if check.level().is_some() => format!("{{ isolation: {} }}", check.as_str()),
+        _ => check.as_str().to_string(),
+    });
+    format!("check: [{}]\n", joined(words))
+}
+
 /// The lines about the load, the checks and the SQL of one workload.
 fn client_fields(workload: &WorkloadSpec) -> [String; 3] {
     // Every field is named, so that a new one does not compile until it is written.
@@ -152,11 +174,7 @@ fn client_fields(workload: &WorkloadSpec) -> [String; 3] {
     let mut load = format!("{text}timeout: {}\n", time(*timeout));
     load.extend(long_timeout.map(|it| format!("long-timeout: {}\n", time(it))));
     load.extend((*retries > 0).then(|| format!("retries: {retries}\n")));
-    let checks = workload.supported_checks().into_iter().map(|check| match check {
-        check if check.level().is_some() => format!("{{ isolation: {} }}", check.as_str()),
-        _ => check.as_str().to_string(),
-    });
-    let mut text = format!("check: [{}]\n", joined(checks));
+    let mut text = check_field(workload);
     if !expect.is_empty() {
         let expected = expect.iter().map(|it| in_yaml(&it.to_string()));
         text += &format!("expect: [{}]\n", joined(expected));

@@ -89,9 +89,9 @@ pub fn problems(
         ),
         Needs::Convergent if is_loss => return problems,
         Needs::Convergent => (
-            unclear.checks || workload.checks_agreement(),
-            "the workload does not check `convergent`",
-            "add `convergent` or `eventual` to `check`",
+            workload.data_type.copies.is_some(),
+            "this type has no replica reads",
+            "use a `type` such as `register`, `set` or `counter`, or remove the limit",
         ),
     };
     if !is_met {

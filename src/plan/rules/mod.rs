@@ -379,9 +379,10 @@ fn sequence(workload: &WorkloadSpec, problems: &mut Problems) {
 /// Whether each check can come to a verdict that means something.
 fn checks(workload: &WorkloadSpec, unclear: Unclear, problems: &mut Problems) {
     let weight = |function| workload.operations.get(&function).copied().unwrap_or(0);
-    // Each type lists its write first. The final reads replace the other operations.
+    // Each type lists its write first. The final reads replace the other operations, but not the invariants.
+    let needs_only_writes = workload.data_type.stores_data() && workload.script().is_none();
     let needed = workload.data_type.needed.iter();
-    let needed = needed.take(if workload.data_type.stores_data() { 1 } else { usize::MAX });
+    let needed = needed.take(if needs_only_writes { 1 } else { usize::MAX });
     let missing: Vec<&str> =
         needed.filter(|name| weight(Function::from_name(name)) == 0).copied().collect();
     for &check in &workload.checks {

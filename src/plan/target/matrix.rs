@@ -53,6 +53,7 @@ pub const ROW: Schema = Schema {
         ),
         ("alone", "true", Shape::Boolean),
         ("audit", "true", Shape::Boolean),
+        ("loses", "true", Shape::Boolean),
         ("vendor-default", "true", Shape::Boolean),
         (
             "guarantee",
@@ -158,6 +159,9 @@ pub struct RowLabels {
     /// Whether `matrix --only audit` audits the row.
     #[serde(skip)]
     pub audit: bool,
+    /// Whether its runs allow lost writes.
+    #[serde(skip)]
+    pub loses: bool,
     /// Whether the row's settings are the vendor's default.
     pub vendor_default: bool,
     #[serde(skip)]
@@ -282,6 +286,7 @@ fn row_labels(reader: &Reader, fields: &Fields) -> RowLabels {
     RowLabels {
         guarantee: guarantee.and_then(|entry| reader.word(&entry.value, "guarantee", &guarantees)),
         audit: boolean(reader, fields, "audit").unwrap_or_default(),
+        loses: boolean(reader, fields, "loses").unwrap_or_default(),
         vendor_default: boolean(reader, fields, "vendor-default").unwrap_or_default(),
         note: optional_text(reader, fields, "note"),
         counterexample: optional_text(reader, fields, "counterexample"),

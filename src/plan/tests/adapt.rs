@@ -145,21 +145,13 @@ fn plan_text(workload: &str, faults: &[&str], registry: &Registry) -> Result<Run
 }
 
 #[test]
-fn loss_is_looked_for_unless_a_file_lists_its_checks_or_a_built_in_has_a_promise() {
-    let default = with(WORKLOAD, "check: [linearizable, convergent, available]\n", "");
-    for (workload, fault, expected) in [
-        ("register", "power-cut: all", true),
-        ("register", "pause: one", true),
-        ("kill", "pause: one", true),
-        ("session", "pause: one", false),
-        ("session", "kill: one", true),
-        (&default, "power-cut: all", true),
-        (&default, "pause: one", true),
-        (WORKLOAD, "power-cut: all", false),
-    ] {
-        let plan = plan_text(workload, &[fault], &registry(&[("store", TARGET)])).unwrap();
-        let found = plan.workload.checks.contains(&Check::Durable);
-        assert_eq!(found, expected, "{workload} {fault}");
+fn loss_and_divergence_are_looked_for_whatever_the_workload_lists() {
+    let listing = |checks: &str| with(WORKLOAD, "linearizable, convergent, available", checks);
+    let files = ["linearizable", "durable", "eventual", "monotonic-reads"].map(listing);
+    for workload in files.iter().map(String::as_str).chain(["register", "session"]) {
+        let plan = plan_text(workload, &["pause: one"], &registry(&[("store", TARGET)])).unwrap();
+        assert!(plan.judged_checks().contains(&Check::Durable), "{workload}");
+        assert!(plan.has_canaries() && plan.decisions.tracks_loss, "{workload}");
     }
 }
 

@@ -21,7 +21,7 @@ fn seconds(seconds: u64) -> Duration {
 
 #[test]
 fn the_workload_is_what_was_written() {
-    let workload = good(WORKLOAD, TARGET, &[], None).workload;
+    let workload = good(WORKLOAD, &super::without_failover(), &[], None).workload;
     assert_eq!((workload.name.as_str(), workload.data_type.info()), ("w", &REGISTER));
     let weights = [(Function::Read, 5), (Function::Write, 3), (Function::Cas, 2)];
     assert_eq!(workload.operations, BTreeMap::from(weights));
@@ -133,7 +133,7 @@ fn faults_of_the_command_line_take_the_place_of_others() {
     let faults = plan.workload.phases.iter().filter(|phase| phase.is_fault());
     let words: Vec<String> = faults.map(|phase| phase.display_name(&[])).collect();
     assert_eq!(words, vec![format!("isolate n1 and kill {}", Choice::Primary); 2]);
-    assert_eq!(plan.workload.checks, [Check::Linearizable, Check::Convergent, Check::Durable]);
+    assert_eq!(plan.workload.checks, [Check::Linearizable, Check::Convergent]);
     let healthy = load("register", &["none"]).unwrap().workload;
     assert_eq!((healthy.faults().count(), healthy.phases.len()), (0, plan.workload.phases.len()));
     let refused = |workload, fault| load(workload, &[fault]).unwrap_err().to_string();
@@ -157,7 +157,7 @@ fn faults_of_the_command_line_take_the_place_of_others() {
 #[test]
 fn every_form_of_a_partition() {
     let names = |names: &[&str]| names.iter().map(|name| (*name).into()).collect::<Vec<_>>();
-    let target = with(TARGET, "nodes: 3", "nodes: 5");
+    let target = with(&super::without_failover(), "nodes: 3", "nodes: 5");
     for (written, expected) in [
         ("{ isolate: one }", Partition::IsolateOne),
         ("{ isolate: primary }", Partition::IsolatePrimary),
@@ -285,7 +285,7 @@ fn without_a_seed_one_is_taken() {
 /// A plan with everything that could be hard to write as YAML.
 fn difficult() -> RunSpec {
     let target = with(
-        TARGET,
+        &super::without_failover(),
         "start:",
         "\
 environment: { YES: 'on', EMPTY_LIKE: '~', NUMBER: 1.10, COLON: 'a: b # c', NONE: '' }
@@ -356,7 +356,7 @@ fn a_plan_that_was_edited_is_checked_again() {
 
 #[test]
 fn the_timeline() {
-    let plan = good(WORKLOAD, TARGET, &["mode=quorum"], None);
+    let plan = good(WORKLOAD, &super::without_failover(), &["mode=quorum"], None);
     let rules = |phase: &PhaseSpec| {
         format!("rules of {:?}", [(&phase.shapes()[0], &phase.faults()[0].drawn)])
     };
@@ -381,10 +381,10 @@ rate          50/s per client, 450/s in total (open loop)
 operations    read 50 %, write 30 %, cas 20 %
 keys          10 active, replaced after 50 writes
 timeout       1s, then the outcome is indeterminate
-checks        linearizable, convergent, available
+checks        linearizable, convergent, available, durable
 
 cluster       3 nodes, supported operations: read, write, cas
-failover      up to 2s allowed
+failover      up to 2s allowed; the target declares no failover
 ";
     let text = printed(&plan, 80, true, &rules);
     assert!(text.contains(expected), "{text}");

@@ -32,7 +32,7 @@ fn a_healthy_start_and_final_reads_are_added_without_a_note() {
         let plan = plan("type: register", &phases);
         assert_eq!((&*outline(&plan), plan.changes().len()), (expected, 0), "{phases}");
         assert!(plan.workload.checks.contains(&Check::Durable), "{phases}");
-        assert_eq!(plan.workload.checks_agreement(), phases.contains("settle"), "{phases}");
+        assert!(plan.workload.lists_agreement(), "{phases}");
     }
 }
 
@@ -50,7 +50,7 @@ fn an_error_stays_at_its_phase() {
 #[test]
 fn the_final_reads_are_the_only_reads_that_a_loss_check_needs() {
     let adds = "type: set\noperations: { add: 1 }";
-    assert_eq!(plan(adds, PAUSE).workload.checks, [Check::Durable]);
+    assert_eq!(plan(adds, PAUSE).workload.checks, [Check::Convergent, Check::Durable]);
     assert_eq!(
         plan(&format!("{adds}\ncheck: [set-full, durable]"), PAUSE).workload.checks.len(),
         2
@@ -60,8 +60,9 @@ fn the_final_reads_are_the_only_reads_that_a_loss_check_needs() {
 }
 
 #[test]
-fn settle_only_sets_a_time_in_a_workload_that_lists_its_checks() {
-    for fields in ["check: [durable]", "check: [linearizable]\nadapt: true", "check: [convergent]"]
+fn settle_only_sets_a_time() {
+    for fields in
+        ["", "check: [durable]", "check: [linearizable]\nadapt: true", "check: [convergent]"]
     {
         let [implied, listed] = ["", ", settle: 10s"].map(|settle| {
             let fields = format!("type: register\nseed: 1\n{fields}");
@@ -88,8 +89,9 @@ fn every_type_that_can_hide_a_loss_has_write_once_keys() {
         ("type: register\ncheck: [linearizable]\nexpect: [lost=0]", Some(Share::Dense)),
         ("type: register\ncheck: [eventual]\nexpect: [lost<3]", Some(Share::All)),
         ("type: counter\nkeys: 5", Some(Share::Sparse)),
-        ("type: register\ncheck: [linearizable]", Some(Share::Sparse)),
-        ("type: set", None),
+        ("type: register\ncheck: [linearizable]", Some(Share::Usual)),
+        ("type: register\ncheck: [cache]", Some(Share::Sparse)),
+        ("type: set", Some(Share::Sparse)),
     ] {
         assert_eq!(plan(fields, PAUSE).write_once_share(), share, "{fields}");
     }

@@ -35,6 +35,7 @@ mod sweep;
 mod timing;
 mod together;
 mod urls;
+mod verdicts;
 mod versions;
 mod watch;
 
@@ -91,6 +92,11 @@ http: { read: { method: GET } }
 names: true
 members: { remove: \"store remove {node} --at {at}\", start: \"rm {data}/db; {start}\" }
 ";
+
+/// [`TARGET`] with a leader that is never replaced, so that any partition can give a verdict.
+fn without_failover() -> String {
+    format!("{TARGET}failover: false\n")
+}
 
 /// Lets a target have versions.
 const VERSIONS: &str =

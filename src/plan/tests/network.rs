@@ -33,7 +33,7 @@ fn with_flags(workload: &str, latency: Option<&str>, expect: &[&str]) -> Result<
 
 #[test]
 fn regions_beside_a_partition_are_the_baseline_network() {
-    let phases = format!("{{ {REGIONS}, for: 2s }}, {}", beside("partition: { isolate: n3 }"));
+    let phases = format!("{{ {REGIONS}, for: 2s }}, {}", beside("partition: { isolate: leader }"));
     let workload = planned(&phases, "expect: [CP]");
     assert_eq!(workload.network.to_string(), "regions [virginia, frankfurt, tokyo]");
     assert_eq!(

@@ -208,23 +208,23 @@ fn rqlite_gets_the_heartbeat_flag_of_its_version() {
 }
 
 #[test]
-fn only_the_users_own_diverges_applies_without_a_weak_verdict() {
+fn diverges_applies_wherever_it_is_written() {
     let (folder, recipe) =
         (tempfile::tempdir().unwrap(), format!("{}diverges: true", super::TARGET));
     let path = folder.path().join("own.yaml");
     for (file, applies) in [
-        (None, [false, true]),
-        (Some("extends: store"), [false, true]),
-        (Some("extends: store\ndiverges: true"), [true, true]),
-        (Some("extends: store\ndiverges: false"), [false, false]),
-        (Some(recipe.as_str()), [true, true]),
+        (None, true),
+        (Some("extends: store"), true),
+        (Some("extends: store\ndiverges: true"), true),
+        (Some("extends: store\ndiverges: false"), false),
+        (Some(recipe.as_str()), true),
     ] {
         std::fs::write(&path, file.unwrap_or_default()).unwrap();
         let target = file.and(path.to_str()).unwrap_or("store").to_string().into();
         let request =
             super::RunRequest { workload: "register".into(), target, ..Default::default() };
         let plan = super::load_spec(&request, &super::registry(&[("store", &recipe)])).unwrap();
-        assert_eq!([false, true].map(|is_weak| plan.may_diverge(is_weak)), applies, "{file:?}");
+        assert_eq!(plan.may_diverge(), applies, "{file:?}");
     }
 }
 

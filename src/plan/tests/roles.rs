@@ -80,7 +80,7 @@ fn impossible_roles_are_rejected_together() {
 fn a_plan_is_fitted_to_the_roles_that_the_cluster_reports() {
     let fitted = |limit: &str| {
         let workload = format!("{}expect: [\"{limit}\"]\n", super::WORKLOAD);
-        let mut plan = good(&workload, TARGET, &[], None);
+        let mut plan = good(&workload, &super::without_failover(), &[], None);
         let arbiter = plan.workload.phases[1].faults()[0].drawn[0].clone();
         plan.target.nodes.add_reported_roles(&[(arbiter.clone(), Roles::VOTER)].into());
         plan_file::fit_to_roles(&mut plan)

@@ -70,6 +70,7 @@ fn nothing_that_was_written_is_ignored() {
         ("type: ids\nshell: { generate: { run: a, weight: 2 } }", "just the command"),
         ("type: ids\nshell: { generate: a }\ninvariants: { x: y }", "not support `invariants`"),
         ("type: ids\nshell: { generate: a }\nworkdir: missing", "not a directory"),
+        ("type: ids\nshell: { generate: redis-cli incr id }", "add `-e`"),
         ("type: ids\nshell: { generate: a }\nclients: 99", "at a time"),
         ("type: watch\nshell: { put: a }", "does not support `shell`"),
         ("shell: { add: a }", "requires a `type` or `invariants`"),
@@ -83,14 +84,12 @@ fn nothing_that_was_written_is_ignored() {
 }
 
 #[test]
-fn untested_retries_and_ignored_errors_get_a_warning() {
+fn untested_retries_get_a_warning() {
     let phases = "phases: [healthy: 1s, { link: { to: clients, lost-responses: 9% }, for: 1s }, healthy: 1s]";
     for (command, retries, warning) in [
         ("curl -sSf x", 0, Some("Add `retries: 3`")),
         ("curl -sSf x", 1, None),
         ("curl --fail-with-body x", 1, None),
-        ("curl -s --form a=b x", 1, Some("Add `-f`")),
-        ("redis-cli --eval x.lua", 1, Some("Add `-e`")),
     ] {
         let workload =
             format!("type: ids\nshell: {{ generate: {command} }}\nretries: {retries}\n{phases}");

@@ -97,7 +97,7 @@ fn a_long_healthy_phase_is_divided_and_the_fault_after_it_is_not_skipped() {
 fn a_verdict_is_expected_only_of_a_round_with_all_its_partitions() {
     let phases = format!("healthy: 3s, {{ partition: {{ isolate: n1 }}, for: 9s }}, {LISTED}");
     let mut schedule = Schedule::new(
-        &load("type: register\noperations: { read: 1, write: 1 }\nexpect: AP", &phases, "1h")
+        &load("type: register\noperations: { read: 1, write: 1 }\nexpect: mixed", &phases, "1h")
             .unwrap(),
     );
     for expected in [(2, 1), (1, 0)] {

@@ -50,7 +50,7 @@ fn errors(workload: &str, target: &str) -> Vec<(usize, String, String)> {
 #[test]
 fn the_plan_has_the_script_with_its_lines_and_a_final_check() {
     let plan = good(SHOP, &target(), &[], None);
-    assert_eq!(plan.workload.checks, [Check::Model("invariants")]);
+    assert_eq!(plan.workload.checks, [Check::Durable, Check::Model("invariants")]);
     assert!(matches!(
         plan.workload.phases[..],
         [PhaseSpec::Healthy { .. }, PhaseSpec::Settle { .. }]

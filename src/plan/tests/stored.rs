@@ -53,7 +53,7 @@ fn plans_of_the_first_version_are_read_and_repeated() {
 #[test]
 fn a_recorded_cut_is_repeated_whatever_was_drawn() {
     let (_, mut recorded) = read(ETCD);
-    let target = with(TARGET, "nodes: 3", "nodes: 4");
+    let target = with(&super::without_failover(), "nodes: 3", "nodes: 4");
     for (partition, name, drawn) in [
         ("{ isolate: one }", "isolate n4", "n4"),
         ("{ isolate: replica }", "isolate n4 (replica)", "n4 n"),
@@ -85,7 +85,7 @@ fn a_recorded_cut_is_repeated_whatever_was_drawn() {
 #[test]
 fn the_plan_names_what_was_drawn() {
     let workload = with(WORKLOAD, "{ isolate: one }", "{ isolate: replica }");
-    let plan = || good(&workload, TARGET, &[], None);
+    let plan = || good(&workload, &super::without_failover(), &[], None);
     assert_eq!(plan().workload, plan().workload);
     let yaml = plan_file::to_yaml(&plan()).expect("YAML");
     assert!(yaml.contains("drawn:\n"), "{yaml}");

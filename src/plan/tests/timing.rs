@@ -201,7 +201,7 @@ fn only_plain_partitions_before_other_faults_get_a_cap_result() {
         assert_eq!(cap_phases(&planned.phases), expected, "{phases}");
         let is_alone = expected.len() == phases.matches("for:").count();
         assert_eq!(planned.checks.contains(&Check::Available), is_alone, "{phases}");
-        for field in ["expect: [CP]", "check: [available]"] {
+        for field in ["expect: [CP]", "check: [linearizable, available]"] {
             let loaded = load_texts(&(workload(&phases) + field), TARGET, &[], None);
             assert_eq!(loaded.is_ok(), !expected.is_empty(), "{phases} {field}");
         }
@@ -211,7 +211,8 @@ fn only_plain_partitions_before_other_faults_get_a_cap_result() {
 #[test]
 fn only_a_partition_with_a_cap_result_is_extended() {
     let short = with(ISOLATE, "20s", "5s");
-    let workload = workload(&format!("{short}, {KILL}, {short}")) + "check: [available]";
+    let workload =
+        workload(&format!("{short}, {KILL}, {short}")) + "check: [linearizable, available]";
     let phases = good(&workload, TARGET, &[], None).workload.phases;
     let is_extended = |phase: &PhaseSpec| phase.longest() > phase.length();
     assert_eq!(
@@ -257,7 +258,7 @@ fn the_next_fault_waits_for_agreement_unless_the_times_are_fixed() {
         ("", Some("20s"), None),
         ("await-recovery: false", None, None),
         ("diverges: true", None, None),
-        ("check: [linearizable]", None, None),
+        ("check: [linearizable]", None, Some(28)),
     ] {
         let plan = super::good(&format!("{phases}\n{field}"), &target, &[], time);
         assert_eq!(plan.agreement_wait().map(|it| it.as_secs()), seconds, "{field} {time:?}");

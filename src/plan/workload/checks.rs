@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use splitbrain_checkers::transactions::Level;
 use splitbrain_spec::workload::expect::{Expectation, SIGNS, availability};
-use splitbrain_spec::{Check, cap_phases};
+use splitbrain_spec::{Check, WorkloadSpec, cap_phases};
 use splitbrain_support::document::{Entry, Kind};
 use splitbrain_support::names::{canonical, instead_of, misspelt};
 use splitbrain_workload::REGISTRY;
@@ -101,21 +101,24 @@ fn own_check(draft: &Draft) -> String {
     format!("[{name}]")
 }
 
-/// Everything that can be judged with these phases.
 fn usual_checks(draft: &mut Draft) {
-    let data_type = draft.workload.data_type;
-    let phases = &draft.workload.phases;
+    let has_reads = draft.unclear.operations || draft.workload.has_reads();
+    draft.workload.checks = usual(&draft.workload, has_reads);
+    draft.unclear.checks = draft.unclear.phases;
+}
+
+/// The default of `check`: everything that can be judged with these phases.
+pub fn usual(workload: &WorkloadSpec, has_reads: bool) -> Vec<Check> {
+    let WorkloadSpec { data_type, phases, .. } = workload;
     // With other faults, a partition that is too short to judge must not make the run unknown.
     let faults = phases.iter().filter(|phase| phase.is_fault()).count();
     let has_cap_result = faults > 0 && cap_phases(phases).len() == faults;
     // A workload that only writes is checked by its final reads.
-    let only_writes = !draft.unclear.operations && !draft.workload.has_reads();
-    let is_durable = draft.workload.stores_data();
+    let only_writes = !has_reads;
+    let is_durable = workload.stores_data();
     let is_usual = |check: &Check| match check {
         Check::Linearizable => !(only_writes && is_durable),
-        // Released files with `settle` must still fail on diverged replicas, and those without it must still pass
-        // on a quorum store. A weak verdict requires agreement of both: see `RunSpec::judged_checks`.
-        Check::Convergent => !draft.has_implied_settle,
+        Check::Convergent => true,
         Check::Available => has_cap_result && !only_writes,
         Check::Model(name) => *name == data_type.model,
         Check::Durable => is_durable,
@@ -123,9 +126,7 @@ fn usual_checks(draft: &mut Draft) {
     };
     let checks =
         Check::applicable(data_type, data_type.properties()).into_iter().map(|(_, check)| check);
-    draft.workload.checks = checks.filter(is_usual).collect();
-    draft.has_default_checks = true;
-    draft.unclear.checks = draft.unclear.phases;
+    checks.filter(is_usual).collect()
 }
 
 /// Adds the items of one field to the draft. The methods return `None` after an error.

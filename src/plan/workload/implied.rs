@@ -28,9 +28,9 @@ pub fn read_phases(reader: &Reader, entry: &Entry, soak: Duration, draft: &mut D
     }
     let (has_clients, phases) = (draft.workload.clients > 0, &mut draft.workload.phases);
     let lacks_start = has_clients && !opts_out && phases.first().is_some_and(PhaseSpec::is_fault);
-    draft.has_implied_settle = !phases.iter().any(PhaseSpec::is_settle)
+    let lacks_settle = !phases.iter().any(PhaseSpec::is_settle)
         && phases.last().is_some_and(|last| has_clients || last.is_fault());
-    if draft.has_implied_settle {
+    if lacks_settle {
         phases.push(PhaseSpec::Settle { limit: SETTLE });
     }
     if lacks_start {

@@ -45,7 +45,7 @@ pub fn read(reader: &Reader, draft: &Draft, is_shared: bool) -> Vec<String> {
 /// What can fail a run. A model has its name in `check`, and may have another in the reports.
 fn names(workload: &WorkloadSpec) -> Vec<String> {
     let mut all = Vec::new();
-    for check in workload.checks.iter().filter(|it| **it != Check::Available) {
+    for check in workload.checks_with_implied().iter().filter(|it| **it != Check::Available) {
         all.push(check.as_str().to_string());
         let model = registry::find(check.as_str()).filter(|it| it.check != check.as_str());
         all.extend(model.map(|it| it.check.to_string()));

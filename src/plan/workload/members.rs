@@ -26,7 +26,7 @@ pub const SCENARIO: Field = ("scenario", "cart", Shape::Text);
 /// Each workload has a client thread per node.
 const COUNT: RangeInclusive<usize> = 2..=8;
 /// The fields that describe clients.
-const OF_CLIENTS: [&str; 29] = [
+const OF_CLIENTS: [&str; 30] = [
     "type",
     "operations",
     "keys",
@@ -53,6 +53,7 @@ const OF_CLIENTS: [&str; 29] = [
     "expect",
     "assume",
     "diverges",
+    "loses",
     "setup",
     "transactions",
     "invariants",

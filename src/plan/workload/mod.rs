@@ -31,6 +31,7 @@ mod selectors;
 pub mod services;
 pub mod spelling;
 pub mod timing;
+pub mod verdict;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -74,7 +75,7 @@ pub const AUTO: &str = "auto";
 pub const LABELS: [&str; 2] = ["name", "description"];
 
 /// The fields with an example of each.
-pub const FIELDS: [Field; 46] = [
+pub const FIELDS: [Field; 47] = [
     ("type", "register", Shape::Word(|| workload::all().map(|data_type| data_type.name).collect())),
     operations::FIELD,
     ("keys", "10", Shape::Count),
@@ -109,6 +110,7 @@ pub const FIELDS: [Field; 46] = [
     maelstrom::FIELD,
     replication::ASSUME,
     replication::DIVERGES,
+    replication::LOSES,
     ("target", "etcd", Shape::Text),
     ("set", "{ read: serializable }", Shape::Named(&Shape::Text)),
     crate::target::config::FIELD,
@@ -165,10 +167,6 @@ pub struct Draft {
     pub is_untyped: bool,
     /// The phases as they were written, if every node takes the place of an unknown leader.
     pub unrotated: Option<Vec<PhaseSpec>>,
-    /// The file has no `settle`, so one was added.
-    pub has_implied_settle: bool,
-    /// The field `check` names no check.
-    pub has_default_checks: bool,
     /// Of random schedules.
     pub seed: u64,
 }
@@ -209,7 +207,6 @@ impl Draft {
             own_targets: OwnTargets::default(),
             command: None,
             title: None,
-            has_default_checks: false,
             adapt: Mode::Off,
             maelstrom: None,
             data: DataFields::default(),
@@ -221,7 +218,6 @@ impl Draft {
             unclear: Unclear { operations: true, phases: true, checks: true },
             is_untyped: false,
             unrotated: None,
-            has_implied_settle: false,
             seed,
         }
     }

@@ -9,6 +9,7 @@ use super::values;
 
 pub const DIVERGES: Field =
     ("diverges", "[kill, power-cut]", Shape::Either(&[Shape::Boolean, Shape::List(&Shape::Text)]));
+pub const LOSES: Field = ("loses", "true", Shape::Boolean);
 pub const ASSUME: Field = ("assume", "AP", Shape::Text);
 pub const REPAIR_TIME: Field = ("repair-time", "30s", Shape::Text);
 pub const REPLICA_READS: Field = ("replica-reads", "false", Shape::Boolean);
@@ -27,10 +28,8 @@ pub fn of_recipe(reader: &Reader, fields: &Fields) -> Replication {
 
 pub fn of_target(reader: &Reader, fields: &Fields) -> Replication {
     let (name, example, _) = REPAIR_TIME;
-    let diverges = diverges(reader, fields);
     Replication {
-        own_diverges: diverges.is_some() && !reader.source.is_built_in(),
-        diverges,
+        diverges: diverges(reader, fields),
         repair_time: fields.get(name).and_then(|it| reader.duration(&it.value, name, example)),
         replica_reads: values::boolean(reader, fields, REPLICA_READS.0),
         leader_reads: None,
@@ -46,7 +45,8 @@ pub fn of_workload(reader: &Reader, fields: &Fields) -> Tolerance {
         };
         text.parse().map_err(reject).ok()
     });
-    Tolerance { diverges: diverges(reader, fields), assume }
+    let loses = values::boolean(reader, fields, LOSES.0);
+    Tolerance { diverges: diverges(reader, fields), loses, assume }
 }
 
 fn diverges(reader: &Reader, fields: &Fields) -> Option<Diverges> {

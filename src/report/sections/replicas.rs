@@ -6,7 +6,7 @@ use askama::Template;
 use serde::Serialize;
 use splitbrain_analysis::judge::checks::convergent::discarded;
 use splitbrain_analysis::measure::replicas::{Conflicts, Heal, Polls, Replicas};
-use splitbrain_analysis::{Role, RunData, Status, allowed_loss};
+use splitbrain_analysis::{Role, RunData};
 use splitbrain_checkers::convergence::{Convergence, KeyState, KeyStatus};
 use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::history::{Name, Time};
@@ -179,7 +179,7 @@ pub fn lane(data: &RunData) -> Vec<LaneRow> {
 pub const DIVERGENCE_ADVICE: &str = "If the system diverges by design, pass `--diverges` or set `diverges: true`. \
     If its repair is slow, raise `settle` or the target's `repair-time`.";
 
-/// The side of a partition that lost most. A failed run has no caveat about allowed losses, so they precede it.
+/// The side of a partition that lost most.
 pub fn discarded_note(data: &RunData) -> Option<String> {
     let (replicas, _) = compared(data)?;
     let sides = replicas
@@ -187,7 +187,7 @@ pub fn discarded_note(data: &RunData) -> Option<String> {
         .conflicts
         .iter()
         .flat_map(|it| it.sides.iter().map(|side| (it.fault, side)));
-    let loser = sides.filter(|(_, side)| side.lost > 0).max_by_key(|(_, side)| side.lost).map(
+    sides.filter(|(_, side)| side.lost > 0).max_by_key(|(_, side)| side.lost).map(
         |(fault, side)| {
             let (nodes, writes) =
                 (text::list(&side.nodes), text::count(side.acknowledged, "write", "writes"));
@@ -197,7 +197,5 @@ pub fn discarded_note(data: &RunData) -> Option<String> {
                 text::thousands(side.lost as u64)
             )
         },
-    );
-    let allowed = allowed_loss(data).filter(|_| data.outcome.status == Status::Fail);
-    allowed.into_iter().chain(loser).reduce(|one, other| format!("{one} {other}"))
+    )
 }

@@ -58,7 +58,12 @@ pub(crate) fn printout(
 /// Each with its worst status that counts, and `held in 70 rounds, violated in 2 rounds`.
 pub(crate) fn checks(rounds: &Rounds) -> Vec<CheckRow> {
     let all = rounds.0.iter().flat_map(|it| &it.checks);
+    let exceeded = rounds.exceeded_limits();
     let rows = grouped(all, |it| it.name.clone()).into_iter().map(|own| {
+        if let Some(total) = exceeded.get(own[0].name.as_str()) {
+            let detail = format!("{} in all rounds", text::thousands(*total));
+            return CheckRow { state: Status::Fail.into(), name: own[0].name.clone(), detail };
+        }
         let word = |it: &&&RoundCheck| match (it.status, it.is_excused) {
             (Status::Pass, _) => "held",
             (Status::Unknown, _) => "undecided",

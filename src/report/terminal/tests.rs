@@ -172,19 +172,6 @@ fn a_slow_link_shows_latency_and_errors_before_any_outage() {
 }
 
 #[test]
-fn only_a_run_that_did_not_fail_advises_a_stricter_check() {
-    let mut data = synthetic::consistent();
-    data.plan.workload.checks.retain(|it| !it.is_of_agreement());
-    data.unchecked_loss = Some("3 of 9 acknowledged writes lost".into());
-    for (status, is_advised) in [(Status::Pass, true), (Status::Fail, false)] {
-        data.outcome.status = status;
-        let notes = splitbrain_analysis::warnings(&data).concat();
-        assert!(notes.contains("3 of 9"), "{notes}");
-        assert_eq!(notes.contains("to fail such a run"), is_advised, "{notes}");
-    }
-}
-
-#[test]
 fn the_leader_of_two_nodes_is_not_isolated_with_its_follower() {
     for (name, is_reported) in [("isolate n1", true), ("isolate n2 (follower)", false)] {
         let mut data = synthetic::consistent();

@@ -21,7 +21,6 @@ pub async fn final_reads(
     shared: &ClientContext,
     history: &Path,
     limit: Duration,
-    needs_polls: bool,
 ) -> Result<(), HarnessFault> {
     let data_type = shared.workload.data_type;
     let settle = Settle {
@@ -32,7 +31,6 @@ pub async fn final_reads(
         seed: shared.seed,
         limit,
         patience: shared.workload.patience(),
-        needs_polls,
         mark: &|f| {
             shared
                 .recorder

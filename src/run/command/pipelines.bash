@@ -1,109 +1,86 @@
 # shellcheck shell=bash
 # Runs before the script of a `command`. pipelines.rs has the rules.
 #
-# Bash runs the DEBUG trap before it starts each stage of a pipeline, so the trap can choose `pipefail` for that
-# pipeline alone. Its next call gets the exit codes of all stages.
+# Bash runs the DEBUG trap before it forks each stage of a pipeline. The trap then shadows the stage's program with a
+# function that corrects its exit code, and removes the function at its next call.
 
 shopt -s inherit_errexit
-exec {_splitbrain_notes}>&2
+set -o pipefail
 
 # The script in the spelling of $BASH_COMMAND.
 _splitbrain_script=$(
     eval "_splitbrain() { $BASH_EXECUTION_STRING"$'\n}' 2>/dev/null && declare -f _splitbrain
 ) || true
-_splitbrain_previous='(start)' _splitbrain_is_strict='' _splitbrain_is_captured=''
-_splitbrain_depth=0
-# The programs of the current pipeline. A compound command is `(...)`.
-_splitbrain_stages=()
+_splitbrain_shell=$BASHPID _splitbrain_shadowed=''
 
-# Reports the failed stages of the pipeline that has ended with these exit codes.
-_splitbrain_report() {
-    local -a codes=("${@}")
-    local count=${#_splitbrain_stages[@]} stage
-    ((count == $#)) || return 0
-    for ((stage = 0; stage < count - 1; stage++)); do
-        local program=${_splitbrain_stages[stage]} next
-        printf -v next ' | %s' "${_splitbrain_stages[@]:stage+1}"
-        case "${codes[stage]} $program " in
-        '0 '* | '141 '* | '1 '*'grep '* | '1 rg '*) ;;
-        *) echo "splitbrain: ignored exit code ${codes[stage]} of \`$program\`, which is piped to \`${next# | }\`" ;;
-        esac
-    done >&"$_splitbrain_notes"
-}
-
-# Whether the pipeline has a single program whose input is only supplied, and whose output is only passed on.
-_splitbrain_passes_on() {
-    local program programs=0
-    [[ ${#_splitbrain_stages[@]} -gt 1 ]] || return 1
-    for program in "${_splitbrain_stages[@]}"; do
-        case $program in
-        *grep | rg | head) return 1 ;;
-        cat | echo | less | more | printf | tail | tee | ts | yes) ;;
-        *) programs=$((programs + 1)) ;;
-        esac
-    done
-    case $programs$program in
-    1cat | 1less | 1more | 1tee | 1ts) ;;
-    # In `$(...)`, it selects a value.
-    1tail) [[ -z $_splitbrain_is_captured ]] ;;
-    *) return 1 ;;
+# Runs a program for the shell with this process ID.
+_splitbrain_stage() {
+    local _splitbrain_parent=$1 _splitbrain_code=0
+    shift
+    # The last stage has the output of its shell.
+    if [[ ! -p /dev/stdout || /dev/stdout -ef /proc/$_splitbrain_parent/fd/1 ]]; then
+        command "$@"
+        return
+    fi
+    # A builtin such as `echo` gets the signal in this process.
+    ((BASHPID == _splitbrain_parent)) || trap 'exit 0' PIPE
+    command "$@" || _splitbrain_code=$?
+    case $_splitbrain_code in
+    141) ;;
+    1) _splitbrain_is_grep "$@" ;;
+    *) return "$_splitbrain_code" ;;
     esac
 }
 
-# Sets `name` to the program of this command, without its directory, assignments and wrappers.
-_splitbrain_name() {
-    local rest=$1
-    while name=${rest%%[[:space:]]*} && [[ $name != "$rest" ]]; do
-        case $name in
-        *=* | -* | command | env | stdbuf | sudo) rest=${rest#*[[:space:]]} ;;
-        *) break ;;
+_splitbrain_is_grep() {
+    local word
+    for word; do
+        case ${word##*/} in
+        grep | ?grep | rg) return 0 ;;
+        *=* | -* | [0-9]* | env | git | stdbuf | sudo | timeout) ;;
+        *) return 1 ;;
         esac
     done
-    name=${name##*[/\\]}
+    return 1
+}
+
+# Prints the first word of this command after its assignments.
+_splitbrain_program() {
+    while [[ ${1%%[[:space:]]*} == [A-Za-z_]*=* && $1 == *' '* ]]; do
+        case ${1#*=} in
+        \"*) set -- "${1#*\"*\"}" ;;
+        \'*) set -- "${1#*\'*\'}" ;;
+        esac
+        set -- "${1#* }"
+    done
+    set -- "${1%%[[:space:]]*}"
+    # Quotes and variables can be expanded without side effects.
+    [[ $1 == *[^[:alnum:]_\"\'\$\{\}/.+-]* ]] || eval "printf %s $1"
 }
 
 _splitbrain_step() {
-    local command=$BASH_COMMAND previous=$_splitbrain_previous
-    local program=${command%%[[:space:]]*} name
-    _splitbrain_name "$command"
-    _splitbrain_previous=$command
-    if ((BASH_SUBSHELL != _splitbrain_depth)); then
-        _splitbrain_depth=$BASH_SUBSHELL _splitbrain_stages=()
-        [[ $previous != *[\(\`]*"$program"* ]] || _splitbrain_is_captured=1
+    local _splitbrain_command=${BASH_COMMAND%%$'\n'*} _splitbrain_name
+    [[ ${FUNCNAME[1]-} != _splitbrain_* && ${FUNCNAME[1]-.} != "$_splitbrain_shadowed" ]] || return 0
+    [[ -z $_splitbrain_shadowed ]] || unset -f "$_splitbrain_shadowed"
+    _splitbrain_shadowed=''
+    # A loop, a group or a function is a stage in a subshell of its own.
+    if ((BASHPID != _splitbrain_shell)); then
+        _splitbrain_shell=$BASHPID
+        trap 'exit 0' PIPE
+        trap '(($? != 141)) || exit 0' EXIT
     fi
-    # After a here-document, the next stage is on a later line.
-    if [[ $_splitbrain_script == *"$previous | $command"* ||
-        $_splitbrain_script == *"${previous%%$'\n'*} |"$'\n'* ]]; then
-        _splitbrain_stages+=("$name")
-        # A subshell inherits no trap, but may have one of the user's.
-        if ((BASH_SUBSHELL)) && [[ $_splitbrain_script != *'trap '* ]]; then
-            trap : EXIT
-        fi
-    else
-        if [[ $# -gt $((${#_splitbrain_stages[@]} + 1)) && $_splitbrain_script == *"$previous | "* ]]; then
-            _splitbrain_stages+=('(...)')
-        fi
-        [[ -n $_splitbrain_is_strict ]] || _splitbrain_report "${@:1:$#-1}"
-        _splitbrain_stages=("$name")
-        if [[ $name = tee || $_splitbrain_script == *" | $command"* ]]; then
-            _splitbrain_stages=('(...)' "$name")
-        fi
-    fi
-    if [[ -n $_splitbrain_is_strict ]]; then
-        set +o pipefail
-        _splitbrain_is_strict=''
-    fi
-    if [[ ! -o pipefail ]] && _splitbrain_passes_on; then
-        set -o pipefail
-        _splitbrain_is_strict=1
+    # The script's text lacks the pipelines of `source` and `eval`, so any `grep` may be a stage.
+    [[ $_splitbrain_script == *"$_splitbrain_command |"[^\|]* || ${_splitbrain_command%% *} == *grep ]] || return 0
+    _splitbrain_name=$(_splitbrain_program "$_splitbrain_command") || return 0
+    if [[ $_splitbrain_name != *[^[:alnum:]_/.+-]* ]] && ! declare -F "$_splitbrain_name" && type -P "$_splitbrain_name"; then
+        eval "function $_splitbrain_name {
+            { local -; set +x; } 2>/dev/null
+            _splitbrain_stage $BASHPID $_splitbrain_name \"\$@\"
+        }"
+        _splitbrain_shadowed=$_splitbrain_name
     fi
 }
 
-# They get SIGPIPE if the next stage does not read all of its input.
-cat() { command cat "$@" || (($? == 141)); }
-yes() { command yes "$@" || true; }
-
 set -o functrace
-# The last pipeline is reported before this command. The last argument restores `$_`.
-trap : EXIT
-trap '{ _splitbrain_step "${PIPESTATUS[@]}" "$_"; } 2>/dev/null' DEBUG
+# The last argument restores `$_`.
+trap '{ _splitbrain_step "$_"; } &>/dev/null' DEBUG

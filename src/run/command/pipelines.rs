@@ -1,8 +1,7 @@
 //! Keeps a pipeline in the user's script from hiding a failed test.
 //!
-//! `pytest | tee log` fails with its test, as under `pipefail`. That option would also fail `grep x | wc -l` and
-//! `seq 999999 | head`, so it applies only where one program's output is just passed on by `tee`, `tail` or `cat`.
-//! Any other failed stage prints a line that starts with [`IGNORED_STAGE`](splitbrain_spec::command::IGNORED_STAGE).
+//! The script runs under `pipefail`. That option alone would also fail `seq 999999 | head` and `grep x | wc -l`, so a
+//! stage whose output is piped counts as successful after SIGPIPE, or if it is a `grep` without a match.
 
 use std::borrow::Cow;
 use std::process::Command;
@@ -23,23 +22,19 @@ pub(super) fn arguments<'a>(command: &'a UserCommand, process: &mut Command) -> 
 
 #[cfg(test)]
 mod tests {
-    use splitbrain_spec::command::IGNORED_STAGE;
-
     use super::*;
 
-    /// The exit code, and whether a stage was ignored. `TEST` exits with 3.
-    fn run(script: &str) -> (i32, bool) {
+    /// The exit code. `TEST` exits with 3.
+    fn run(script: &str) -> i32 {
         let words = UserCommand::words_of_script(script.replace("TEST", "sh -c 'exit 3'"));
         let command = UserCommand::new(&words, None).unwrap();
         let mut process = Command::new(&command.program);
         let arguments = arguments(&command, &mut process);
-        let output = process.args(&*arguments).output().unwrap();
-        let stderr = String::from_utf8_lossy(&output.stderr);
-        (output.status.code().unwrap(), stderr.contains(IGNORED_STAGE))
+        process.args(&*arguments).output().unwrap().status.code().unwrap()
     }
 
     #[test]
-    fn a_test_whose_output_is_only_passed_on_fails_the_script() {
+    fn a_failed_stage_fails_the_script() {
         for script in [
             "TEST | tee /dev/null",
             "TEST 2>&1 | tee /dev/null | tail -n 5\necho later",
@@ -56,13 +51,21 @@ mod tests {
             "value=$(TEST; echo)",
             "output=$(TEST | tee /dev/null)",
             "TEST | LC_ALL=C stdbuf -oL tee /dev/null",
+            "echo | TEST 2>&1 | { cat; echo a; } | grep -v DEBUG",
+            "TEST | sort || exit",
+            "TEST | head -1",
+            "newest=$(TEST | tail -1)",
+            "(TEST) | sort; exit 0",
+            "TEST | while read line; do true; done",
+            "grep x /dev/null | wc -l\nTEST | sort",
+            "grep x /dev/null | TEST | sort",
         ] {
-            assert_eq!(run(script), (3, false), "{script}");
+            assert_eq!(run(script), 3, "{script}");
         }
     }
 
     #[test]
-    fn ordinary_scripts_pass_without_a_note() {
+    fn sigpipe_a_grep_without_a_match_and_a_handled_failure_do_not() {
         for script in [
             "echo $UNSET_VARIABLE; source /dev/null",
             "TEST | tee /dev/null || true",
@@ -76,25 +79,36 @@ mod tests {
             "true | tee /dev/null; seq 999999 | grep -q 1",
             "cat /dev/zero | { true; }",
             "false || [ $? = 1 ]; : a; [ $_ = a ]",
+            "seq 999999 | head -1 || exit 1",
+            "if seq 999999 | grep -q 1; then true; else false; fi",
+            "program=seq; A='a b' \"$program\" 999999 | sed 1q",
+            "'seq' 999999 | head -1; /usr/bin/env seq 999999 | head -1",
+            "/usr/bin/env grep x /dev/null | wc -l; timeout 9 grep x /dev/null | wc -l",
+            "while true; do echo a; done | head -1",
+            "list() { seq 999999; }; list | head -1; (cd /; seq 999999) | head -1",
+            "A=1 sh -c '[ $A = 1 ]' | cat; printf '%99999s\\n' a b | true",
+            "eval 'grep x /dev/null | wc -l'",
+            "if TEST | sort; then false; fi; ! TEST | sort",
+            "check() { TEST | sort; }; check || true",
+            "set +e; TEST | true; [ ${PIPESTATUS[0]} = 3 ]",
+            "set +o pipefail; TEST | sort",
+            "seq 1 | cat; [ $(type -t seq) = file ]",
         ] {
-            assert_eq!(run(script), (0, false), "{script}");
+            assert_eq!(run(script), 0, "{script}");
         }
     }
 
     #[test]
-    fn any_other_failed_stage_is_reported() {
-        for script in [
-            "TEST | sort",
-            "TEST | head -1",
-            "newest=$(TEST | tail -1)",
-            "(TEST) | sort; exit 0",
-            "TEST | sort | tee /dev/null",
-            "TEST | while read line; do true; done",
-            "grep x /dev/null | wc -l\nfalse | sort",
-            "TEST | true; [ ${PIPESTATUS[0]} = 3 ]",
+    fn any_other_grep_keeps_its_exit_code() {
+        for (script, code) in [
+            ("echo a | grep x", 1),
+            ("found=$(echo a | grep x)", 1),
+            ("grep x /dev/null | cat; grep x /dev/null", 1),
+            ("echo a | grep x | cat; echo a | grep x", 1),
+            ("grep x /dev/null > /dev/null", 1),
+            ("grep x /no/such/file | wc -l", 2),
         ] {
-            assert_eq!(run(script), (0, true), "{script}");
+            assert_eq!(run(script), code, "{script}");
         }
-        assert_eq!(run("set -o pipefail; echo | cat; TEST | sort").0, 3);
     }
 }

@@ -87,7 +87,7 @@ impl<'a> WorkloadControl<'a> {
     ) -> WorkloadControl<'a> {
         let (log, control, applied, search_ends, load, standard) = Default::default();
         let mut outlook = Outlook::default();
-        outlook.is_excused = plan.workload.weak_verdict().is_some();
+        outlook.is_excused = plan.workload.may_violate_linearizability();
         WorkloadControl {
             failover: plan.failover(&RecordedSettings::default()),
             failover_allowance: plan.target.failover_allowance,
@@ -259,15 +259,10 @@ impl<'a> WorkloadControl<'a> {
         Some(self.plan.attributed(&exceptions::persistent(&self.log.operations)?))
     }
 
-    /// Why the run cannot pass, if too few operations have had a usable response so far. A CAP verdict needs
-    /// more of them, because it must not blame a partition for the errors of a cluster that already fails.
+    /// Why the run cannot pass, if too few operations have had a usable response so far.
     pub fn baseline_failure(&self) -> Option<String> {
         let baseline = baseline::within(&self.log.operations, self.lowered_at..self.now());
-        let needs_verdict = self.plan.asks_about_cap() && self.plan.workload.has_partitions();
-        let unhealthy =
-            || baseline.warning().filter(|_| needs_verdict && !self.are_nodes_serving());
-        let reason =
-            baseline.unusable().or_else(unhealthy).filter(|_| self.plan.command.is_none())?;
+        let reason = baseline.failure(&self.plan).filter(|_| self.plan.command.is_none())?;
         Some(self.plan.attributed(&self.group.shared.recorder.mask_error(&reason)))
     }
 

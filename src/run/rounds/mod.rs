@@ -181,6 +181,7 @@ impl Rounds {
 
     fn seal(&mut self, ending: Ending, is_last: bool) -> io::Result<RunRecord> {
         self.sealer.seal(&self.folder, self.start(), is_last)?;
+        self.round.record.get_mut().is_last = Some(is_last);
         self.folder.write_json(ROUND, self.round.record.get_mut())?;
         let record = RunRecord { ending: Some(ending), ..self.folder.record()? };
         self.folder.write_record(&record).map(|()| record)

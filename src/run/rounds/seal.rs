@@ -36,14 +36,18 @@ impl Sealer {
     /// Gives everything that is new to the round that began at `start`.
     pub fn seal(&mut self, round: &RunFolder, start: Duration, is_last: bool) -> io::Result<()> {
         let mut sizes: Vec<LogSize> = self.new_records(LOG_TIMES)?;
-        for it in &mut sizes {
-            it.size = it.size.saturating_sub(self.logs.get(&it.log).copied().unwrap_or(0));
-            it.time = it.time - start;
-        }
-        round.write_lines(LOG_TIMES, &sizes)?;
+        let starts = self.logs.clone();
         for (log, offset) in &mut self.logs {
             copy_lines(&self.run.nodes().join(log), offset, &round.nodes().join(log), is_last)?;
         }
+        for it in &mut sizes {
+            if let Some((first, end)) = starts.get(&it.log).zip(self.logs.get(&it.log)) {
+                // An unfinished line is left to the next round, and must not seem to be missing from this one.
+                it.size = it.size.min(*end).saturating_sub(*first);
+            }
+            it.time = it.time - start;
+        }
+        round.write_lines(LOG_TIMES, &sizes)?;
         copy_lines(&self.run.log(), self.files.entry(LOG).or_default(), &round.log(), is_last)?;
 
         let mut links =

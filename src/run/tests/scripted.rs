@@ -103,7 +103,7 @@ impl Nodes {
         }
         record(Entry::nemesis("settle", Value::Nil));
         let path = self.directory.path().join("history.jsonl");
-        final_reads(&self.clients, &self.shared, &path, limit, true).await.unwrap();
+        final_reads(&self.clients, &self.shared, &path, limit).await.unwrap();
         record(Entry::nemesis("end", Value::Nil));
         splitbrain_analysis::input::history::read(&path).unwrap().history
     }

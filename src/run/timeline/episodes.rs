@@ -35,7 +35,10 @@ impl Timeline<'_> {
         let has_spike =
             (0..self.phase).any(|it| plan.workload.rate_in(it) > plan.workload.rate_in(0));
         let baseline = || {
-            let applies = plan.target.is_attached() && !has_spike;
+            // In the sandbox, faults do no harm and may still expose a store, but not a client that does not work.
+            let has_own_client = self.workloads.iter().any(|it| it.plan.workload.shell.is_some());
+            let tests_client = has_own_client && plan.decisions.covers_whole_run;
+            let applies = (plan.target.is_attached() || tests_client) && !has_spike;
             applies.then(|| self.controller.baseline_failure())?.map(no_fault)
         };
         let command =

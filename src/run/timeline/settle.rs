@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use splitbrain_checkers::history::{Kind, Value};
-use splitbrain_spec::hunt;
 use splitbrain_support::error::HarnessFault;
 use splitbrain_workload::final_reads::SETTLED_MARK;
 use splitbrain_workload::final_reads::comparison::Compared;
@@ -41,11 +40,10 @@ impl Timeline<'_> {
         }
         let reads = async {
             let began = Instant::now();
-            let needs_polls = hunt::needs_replica_polls(plan);
             let history = folder.history();
             tokio::select! {
                 biased;
-                read = final_reads(clients, shared, &history, limit, needs_polls) => read?,
+                read = final_reads(clients, shared, &history, limit) => read?,
                 () = self.until_reads_stall(shared, limit) => return Ok(()),
             }
             if limit < owed && began.elapsed() >= limit {

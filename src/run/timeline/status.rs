@@ -113,7 +113,7 @@ impl Status {
     /// Whether it has found a violation that no expected verdict excuses.
     pub fn has_failed(&self) -> bool {
         let mut found = self.violations.iter().filter(|(_, first)| first.get().is_some());
-        found.any(|(view, _)| view.workload.weak_verdict().is_none())
+        found.any(|(view, _)| !view.workload.may_violate_linearizability())
     }
 
     pub fn show(&mut self, update: &Update, outlook: Outlook, session: &Session) {

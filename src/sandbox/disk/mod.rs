@@ -5,14 +5,16 @@ mod connection;
 mod protocol;
 mod server;
 
+use std::fs::File;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use connection::Connection;
 use nix::libc;
+use nix::unistd::syncfs;
 use protocol::{BreakpointRequest, DiskRequest, Request};
 use serde::de::DeserializeOwned;
 pub use server::serve_disk;
@@ -23,6 +25,7 @@ use splitbrain_injectors::disk::{
     Breakpoint, CallCounts, Damage, Flip, Lost, Survivors, Trouble, Truncation,
 };
 use tokio::process::{Child, Command};
+use tokio::runtime::Handle;
 use tokio::sync::{Mutex, watch};
 use tokio::task::JoinHandle;
 
@@ -33,6 +36,7 @@ use crate::image::Tree;
 pub struct NodeDisk {
     /// Killed on drop.
     _server: Child,
+    mount_point: PathBuf,
     relay: JoinHandle<()>,
     connection: Connection,
     failure: watch::Receiver<Option<String>>,
@@ -98,6 +102,7 @@ impl NodeDisk {
         let (imposed, last_breakpoint) = Default::default();
         let disk = NodeDisk {
             _server: server,
+            mount_point: folder.into(),
             relay,
             connection,
             failure,
@@ -136,6 +141,22 @@ impl NodeDisk {
     pub fn failure(&self) -> impl Future<Output = Option<String>> + use<> {
         let mut failure = self.failure.clone();
         async move { failure.wait_for(Option::is_some).await.ok()?.clone() }
+    }
+
+    /// Applies a `sync` of its node, and returns whether that covered all of the node's files. The function
+    /// blocks, so call it outside the runtime.
+    pub fn flusher(&self) -> impl Fn() -> bool + Send + Sync + use<> {
+        let (runtime, connection) = (Handle::current(), self.connection.clone());
+        let mount_point = self.mount_point.clone();
+        // Flushing a shared volume would also save the unsynced writes of other nodes.
+        let covers_all = self.shared.is_empty();
+        move || {
+            // The kernel still holds the stores to mapped files.
+            let is_written_back = File::open(&mount_point).is_ok_and(|it| syncfs(&it).is_ok());
+            let flushed =
+                runtime.block_on(connection.ask::<bool>(Request::Disk(DiskRequest::Flush)));
+            is_written_back && flushed.unwrap_or(false) && covers_all
+        }
     }
 
     /// See [`Disk::sync`]. It includes the node's shared volumes.

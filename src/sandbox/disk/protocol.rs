@@ -18,6 +18,7 @@ pub enum Request {
 pub enum DiskRequest {
     AddMount(PathBuf),
     Sync,
+    Flush,
     PowerOff,
     PowerOn(Survivors),
     DiscardWritesOf(Vec<u64>, Survivors),

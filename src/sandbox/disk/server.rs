@@ -81,6 +81,7 @@ fn execute(disk: &Disk, request: DiskRequest) -> io::Result<Value> {
     match request {
         DiskRequest::AddMount(folder) => disk.add_mount(&folder)?,
         DiskRequest::Sync => disk.sync(),
+        DiskRequest::Flush => return Ok(disk.flush().into()),
         DiskRequest::PowerOff => disk.power_off(),
         DiskRequest::PowerOn(survivors) => {
             return Ok(serde_json::to_value(disk.power_on_with_damage(survivors)?)?);

@@ -1,16 +1,16 @@
 //! The files that nodes write outside their data directories. Power cuts do not cover them, and nodes that
-//! share one can bypass the network. The same tracing finds calls of `sync` and `syncfs`, which the simulated disk
-//! never sees.
+//! share one can bypass the network. The same tracing finds calls of `sync` and `syncfs`, and passes them to the simulated
+//! disk, which would not see them otherwise.
 
 mod content;
 mod reuse;
 mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
+use std::{fmt, io};
 
 pub(crate) use content::Kind;
 use nix::sys::inotify::WatchDescriptor;
@@ -31,7 +31,8 @@ const PRUNE_INTERVAL: Duration = Duration::from_secs(10);
 pub struct OutsideRecord {
     /// Those that survived a power cut or have several writers. The most serious come first.
     pub files: Vec<OutsideFile>,
-    /// Why the writes of a run with a power cut could not be traced.
+    /// Why the writes of a run with a power cut could not be traced. Only in the runs up to 0.5.0; later
+    /// ones record it with each power cut.
     pub untraced: Option<String>,
 }
 
@@ -57,8 +58,21 @@ struct State {
     files: BTreeMap<PathBuf, Tracked>,
     watches: Watches,
     pruned: Option<Instant>,
-    /// For each traced node, whether it has called `sync` or `syncfs` since the baseline or its last power cut.
-    has_synced: BTreeMap<Name, bool>,
+    /// For each traced node, whether its disk has missed a `sync` or `syncfs` since the baseline or its last power cut.
+    has_missed_sync: BTreeMap<Name, bool>,
+    flushers: BTreeMap<Name, Flusher>,
+    /// Why this host cannot trace.
+    refusal: Option<String>,
+}
+
+/// Makes a node's files durable, and returns whether it did.
+#[derive(Clone)]
+struct Flusher(Arc<dyn Fn() -> bool + Send + Sync>);
+
+impl fmt::Debug for Flusher {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Flusher")
+    }
 }
 
 #[derive(Debug, Default)]
@@ -85,19 +99,46 @@ impl Tracked {
 impl OutsideFiles {
     /// The tracer for the processes of one node.
     pub fn tracer(self: &Arc<Self>, view: View) -> io::Result<Tracer> {
-        let (files, syncs, node) = (Arc::clone(self), Arc::clone(self), view.node.clone());
-        self.state().has_synced.insert(node.clone(), false);
-        Tracer::start_with_syncs(
-            move |write| files.add(&view, write.path, write.source),
-            move || _ = syncs.state().has_synced.insert(node.clone(), true),
+        self.state().has_missed_sync.insert(view.node.clone(), false);
+        let of_writes = Arc::new((Arc::clone(self), view));
+        let of_syncs = Arc::clone(&of_writes);
+        Tracer::start_with_sync_paths(
+            move |write| of_writes.0.add(&of_writes.1, write.path, write.source),
+            move |path| of_syncs.0.apply_sync(&of_syncs.1, path),
         )
     }
 
-    /// Those of these nodes that called `sync` or `syncfs` before this power cut. `None` unless all are traced.
+    /// Sets the function that a `sync` or `syncfs` of this node calls.
+    pub fn apply_syncs_with(&self, node: &Name, flush: impl Fn() -> bool + Send + Sync + 'static) {
+        self.state().flushers.insert(node.clone(), Flusher(Arc::new(flush)));
+    }
+
+    /// `path` is that of a `syncfs`.
+    fn apply_sync(&self, view: &View, path: Option<&Path>) {
+        if path.is_some_and(|path| view.outside(path).is_some()) {
+            return;
+        }
+        // A flush can wait for the disk, so it must not hold the lock.
+        let flusher = self.state().flushers.get(&view.node).cloned();
+        if !flusher.is_some_and(|Flusher(flush)| flush()) {
+            self.state().has_missed_sync.insert(view.node.clone(), true);
+        }
+    }
+
+    /// Notes why this host cannot trace the nodes.
+    pub fn set_refusal(&self, reason: String) {
+        self.state().refusal = Some(reason);
+    }
+
+    pub fn refusal(&self) -> Option<String> {
+        self.state().refusal.clone()
+    }
+
+    /// Those of these nodes whose disk missed a `sync` or `syncfs` before this power cut. `None` unless all are traced.
     pub fn take_sync_callers(&self, nodes: &[Name]) -> Option<Vec<Name>> {
         let (mut state, mut callers) = (self.state(), Vec::new());
         for node in nodes {
-            if std::mem::take(state.has_synced.get_mut(node)?) {
+            if std::mem::take(state.has_missed_sync.get_mut(node)?) {
                 callers.push(node.clone());
             }
         }
@@ -125,7 +166,7 @@ impl OutsideFiles {
 
     /// Accepts the current content of all files as durable.
     pub fn set_baseline(&self) {
-        self.state().has_synced.values_mut().for_each(|it| *it = false);
+        self.state().has_missed_sync.values_mut().for_each(|it| *it = false);
         for (real, file) in &mut self.state().files {
             file.baseline = content::kind(&file.path, real).and_then(|_| content::digest(real));
         }

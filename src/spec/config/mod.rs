@@ -158,6 +158,9 @@ pub struct Deviation {
     pub value: String,
     /// The default, if the recipe states it.
     pub vendor: Option<String>,
+    /// Whether `timers=vendor` restores it. False in the plans up to 0.5.0.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_timer: bool,
 }
 
 /// What remains to be done for one service of a node once the cluster is ready.

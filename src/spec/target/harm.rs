@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_checkers::history::Name;
-use splitbrain_faults::{Choice, FaultSpec, FaultTarget, NodeState, RecoveredBy};
+use splitbrain_faults::{Choice, FaultSpec, FaultTarget, NodeState};
 use splitbrain_support::text;
 use splitbrain_targets::hazards::{Disruption, Hazard, Scope};
 
@@ -122,9 +122,7 @@ impl Cluster<'_> {
         let disruption = match (kind.leaves, kind.recovered_by()) {
             _ if fault.shape().is_some() || fault.is_link() => Disruption::Network,
             (NodeState::Frozen, _) => Disruption::Pause,
-            (NodeState::Ended, RecoveredBy::Supervisor(signal)) if signal.as_str() == "SIGTERM" => {
-                Disruption::Shutdown
-            }
+            (NodeState::Ended, recovered_by) if recovered_by.is_graceful() => Disruption::Shutdown,
             (NodeState::Ended, _) => Disruption::Crash,
             _ => return None,
         };

@@ -1,7 +1,6 @@
 //! How a target replicates, and which inconsistency a workload tolerates.
 
 use std::fmt;
-use std::ops::Not;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -11,10 +10,9 @@ use splitbrain_checkers::verdict::Kind;
 use splitbrain_faults as faults;
 use splitbrain_faults::KINDS;
 use splitbrain_support::names::instead_of;
-use splitbrain_workload::final_reads::Patience;
 
 use crate::workload::expect;
-use crate::{Check, PhaseSpec, RunSpec, TargetSpec, WorkloadSpec, hunt, word};
+use crate::{PhaseSpec, RunSpec, TargetSpec, WorkloadSpec, hunt, word};
 
 /// The bounds of the allowance for TCP's backoff. The upper one is Linux's `TCP_RTO_MAX`.
 const BACKOFF: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(120));
@@ -31,15 +29,12 @@ pub enum Diverges {
     After(Vec<String>),
 }
 
-/// What a target declares about its replicas.
+/// What a target declares about its replicas. The plans up to 0.5.0 have a further field, which is ignored.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(default)]
 pub struct Replication {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub diverges: Option<Diverges>,
-    /// Whether `diverges` is from the user's own target file. False in the plans up to 84dd4ce.
-    #[serde(skip_serializing_if = "Not::not")]
-    pub own_diverges: bool,
     /// Added to the `settle` phase.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub repair_time: Option<Duration>,
@@ -52,12 +47,14 @@ pub struct Replication {
     pub leader_reads: Option<Vec<String>>,
 }
 
-/// `diverges` and `assume` of a workload, or the flags that override them.
+/// `diverges`, `loses` and `assume` of a workload, or the flags that override them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Tolerance {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub diverges: Option<Diverges>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub loses: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub assume: Option<Assumed>,
 }
@@ -121,7 +118,6 @@ impl fmt::Display for Diverges {
 impl Replication {
     pub fn over(self, below: Replication) -> Replication {
         Replication {
-            own_diverges: self.own_diverges || self.diverges.is_none() && below.own_diverges,
             diverges: self.diverges.or(below.diverges),
             repair_time: self.repair_time.or(below.repair_time),
             replica_reads: self.replica_reads.or(below.replica_reads),
@@ -137,13 +133,15 @@ impl Tolerance {
 
     pub fn override_with(&mut self, flags: &Tolerance) {
         self.diverges = flags.diverges.clone().or(self.diverges.take());
+        self.loses = flags.loses.or(self.loses);
         self.assume = flags.assume.or(self.assume);
     }
 
     /// The fields that are set, with values that are valid both in YAML and for the flags.
     pub fn fields(&self) -> impl Iterator<Item = (&'static str, String)> {
         let diverges = self.diverges.iter().map(|it| ("diverges", it.to_string()));
-        diverges.chain(self.assume.map(|it| ("assume", word(it.kind()))))
+        let loses = self.loses.map(|it| ("loses", it.to_string()));
+        diverges.chain(loses).chain(self.assume.map(|it| ("assume", word(it.kind()))))
     }
 
     pub fn flags(&self) -> impl Iterator<Item = String> {
@@ -173,28 +171,6 @@ impl WorkloadSpec {
         self.tolerance.assume.map(Assumed::kind).or(expected)
     }
 
-    pub fn checks_agreement(&self) -> bool {
-        self.checks.iter().any(|check| check.is_of_agreement())
-    }
-
-    /// Whether the final reads wait for missing data. They need not if a read that misses it violates
-    /// `linearizable`, unless that is excused and data loss is not.
-    pub fn patience(&self) -> Patience {
-        if self.allows_eviction() {
-            return Patience::None;
-        }
-        if !self.checks.contains(&Check::Linearizable) {
-            return Patience::AllWrites;
-        }
-        match self.weak_verdict() {
-            Some(_) if self.limits_loss() => Patience::AllWrites,
-            Some(Kind::AP) => Patience::ExceptConflicts,
-            Some(_) if self.ends_nodes() => Patience::AllWrites,
-            Some(_) if self.checks_loss() => Patience::ExceptConflicts,
-            _ => Patience::None,
-        }
-    }
-
     /// How long after a heal TCP may wait to retransmit, on hosts whose settings the run does not control.
     pub fn tcp_backoff(&self) -> Duration {
         let faults = self.phases.iter().filter(|phase| phase.is_fault());
@@ -203,41 +179,14 @@ impl WorkloadSpec {
 }
 
 impl RunSpec {
-    /// The declaration that applies. A built-in recipe's counts only with a weak verdict, so that it cannot
-    /// waive a check that the user asked for.
-    fn diverges(&self, has_weak_verdict: bool) -> Option<&Diverges> {
-        let Replication { diverges, own_diverges, .. } = &self.target.replication;
-        let of_target = diverges.as_ref().filter(|_| has_weak_verdict || *own_diverges);
-        self.workload.tolerance.diverges.as_ref().or(of_target)
+    /// The workload's declaration, or else the target's.
+    fn diverges(&self) -> Option<&Diverges> {
+        self.workload.tolerance.diverges.as_ref().or(self.target.replication.diverges.as_ref())
     }
 
-    /// Whether the default checks lack agreement, which a weak verdict then requires. The plans up to 0.3.0 have no
-    /// such default: it includes `convergent` if they have final reads.
-    pub fn implies_agreement_if_weak(&self) -> bool {
-        let RunSpec { workload, target, decisions, .. } = self;
-        let has_default_checks = workload.checks.contains(&Check::Durable)
-            && decisions.tracks_loss
-            && !decisions.omits_agreement;
-        has_default_checks
-            && !workload.checks_agreement()
-            && workload.data_type.copies.is_some()
-            && target.nodes.replicas().len() > 1
-    }
-
-    /// The checks that decide the outcome. Unlike those of the workload, they do not shape the run.
-    pub fn judged_checks(&self) -> Vec<Check> {
-        let is_implied = self.workload.weak_verdict().is_some() && self.implies_agreement_if_weak();
-        self.workload.checks.iter().copied().chain(is_implied.then_some(Check::EVENTUAL)).collect()
-    }
-
-    /// Whether the outcome depends on the agreement of the replicas.
-    pub fn judges_agreement(&self) -> bool {
-        self.judged_checks().into_iter().any(Check::is_of_agreement)
-    }
-
-    /// Whether lasting divergence is excused.
-    pub fn may_diverge(&self, has_weak_verdict: bool) -> bool {
-        match self.diverges(has_weak_verdict) {
+    /// Whether lasting divergence is allowed.
+    pub fn may_diverge(&self) -> bool {
+        match self.diverges() {
             Some(Diverges::Always(always)) => *always,
             Some(Diverges::After(kinds)) => {
                 self.workload.faults().any(|it| kinds.contains(&it.fault))
@@ -246,9 +195,9 @@ impl RunSpec {
         }
     }
 
-    /// The faults that the user lists as causes of divergence. They excuse none that is older than the first of them.
+    /// The faults that `diverges` lists. They allow no divergence that is older than the first of them.
     pub fn diverging_faults(&self) -> &[String] {
-        match self.diverges(false) {
+        match self.diverges() {
             Some(Diverges::After(kinds)) => kinds,
             _ => &[],
         }
@@ -279,11 +228,9 @@ impl RunSpec {
 
     /// How long a healthy phase between two faults may be extended until the replicas agree.
     pub fn agreement_wait(&self) -> Option<Duration> {
-        let is_excused = self.may_diverge(self.workload.weak_verdict().is_some());
         let waits = self.has_canaries()
-            && self.workload.checks_agreement()
             && !self.decisions.fixed_times
-            && (!is_excused || !self.diverging_faults().is_empty())
+            && (!self.may_diverge() || !self.diverging_faults().is_empty())
             && hunt::comparison_limit(self).is_none();
         self.agreement_deadline().filter(|_| waits)
     }
@@ -291,12 +238,8 @@ impl RunSpec {
     /// Whether the run writes [canary keys](splitbrain_workload::canaries) during its faults.
     pub fn has_canaries(&self) -> bool {
         let RunSpec { workload, target, decisions, .. } = self;
-        // Only a key with a single writer shows a loss that no conflict explains.
-        let excuses_losses = workload.checks_loss()
-            && workload.weak_verdict().is_some()
-            && workload.data_type.copies.is_some();
         decisions.watches_replicas
-            && (workload.checks_agreement() || excuses_losses)
+            && self.watches_agreement()
             && workload.faults().next().is_some()
             && target.nodes.replicas().len() > 1
             && !self.may_have_one_object()

@@ -64,7 +64,7 @@ fn usual_repair(plan: &RunSpec) -> Duration {
     };
     let healthy = phases[last_fault + 1..].iter().filter(|it| !it.is_settle());
     let healthy: Duration = healthy.map(PhaseSpec::length).sum();
-    let compares = plan.views().iter().any(RunSpec::judges_agreement);
+    let compares = plan.views().iter().any(RunSpec::watches_agreement);
     let repair = plan.target.replication.repair_time.filter(|_| compares);
     repair.unwrap_or_default().min(USUAL_REPAIR_LIMIT).saturating_sub(healthy) / 2
 }

@@ -22,8 +22,7 @@ pub const CHECKS: [(&str, &str); 4] = [
 
 /// [`CHECKS`], whose length is released, and the later ones.
 pub fn described_checks() -> impl Iterator<Item = (&'static str, &'static str)> {
-    let eventual =
-        "after the faults all nodes agree, on values that were written; writes may be discarded";
+    let eventual = "after the faults all nodes agree, on values that were written; a write may lose to another";
     CHECKS.into_iter().chain([(Check::EVENTUAL.as_str(), eventual)])
 }
 

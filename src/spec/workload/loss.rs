@@ -1,34 +1,20 @@
-//! Whether a run looks for lost writes, and how many [write-once keys](splitbrain_workload::write_once) it has.
+//! How many [write-once keys](splitbrain_workload::write_once) a run has, which show lost writes.
 
 use splitbrain_workload::write_once::Share;
 
-use super::expect;
-use crate::{Check, RunSpec, WorkloadSpec};
-
-impl WorkloadSpec {
-    pub fn checks_loss(&self) -> bool {
-        self.checks.iter().any(|check| matches!(check, Check::Convergent | Check::Durable))
-    }
-
-    pub fn limits_loss(&self) -> bool {
-        expect::limits(&self.expect).any(|it| it.figure.quantity.is_loss())
-    }
-
-    /// Whether it tests a cache, in which a missing key is no loss.
-    pub fn allows_eviction(&self) -> bool {
-        self.checks.contains(&Check::Model("cache")) && !self.checks_loss() && !self.limits_loss()
-    }
-}
+use crate::{Check, RunSpec};
 
 impl RunSpec {
-    /// Removes the check `durable`, and the write-once keys that only it needs.
-    pub fn remove_durable(&mut self) {
-        self.workload.checks.retain(|check| *check != Check::Durable);
-        self.decide_loss_tracking();
+    /// Makes the run collect the evidence for every check that it has, listed or not.
+    pub fn cover_whole_run(&mut self) {
+        self.decisions.covers_whole_run = true;
+        self.decisions.tracks_loss =
+            self.judged_checks().contains(&Check::Durable) || self.workload.limits_loss();
     }
 
-    pub fn decide_loss_tracking(&mut self) {
-        self.decisions.tracks_loss = self.workload.checks_loss() || self.workload.limits_loss();
+    /// Leaves out the canaries and most write-once keys, for a run that only measures.
+    pub fn omit_evidence(&mut self) {
+        (self.decisions.covers_whole_run, self.decisions.tracks_loss) = (false, false);
     }
 
     /// `None` if the run has no write-once keys. One that checks no loss has a few, so that it can still report an

@@ -75,8 +75,13 @@ impl RunSpec {
             )
         } else if self.settle_limit().is_none() {
             "the stored plan has no final reads".into()
-        } else if !workload.checks_loss() && !is_linearizable {
-            "the workload does not check `durable`".into()
+        } else if workload.tolerance.loses == Some(true) || workload.lossy_model().is_some() {
+            "the workload allows lost writes".into()
+        } else if !self.decisions.covers_whole_run
+            && !workload.lists_durability()
+            && !is_linearizable
+        {
+            "the stored plan does not check `durable`".into()
         } else {
             return None;
         })
@@ -84,10 +89,10 @@ impl RunSpec {
 
     /// Whether a fault of any round may leave the replicas of an old key different.
     pub fn old_replicas_may_differ(&self) -> bool {
-        let is_weak = self.workload.weak_verdict().is_some();
-        let is_checked = self.workload.checks_agreement()
-            || !is_weak && self.workload.checks.contains(&Check::Linearizable);
-        !is_checked || self.may_diverge(is_weak) || !self.diverging_faults().is_empty()
+        let is_linearizable = self.workload.checks.contains(&Check::Linearizable)
+            && self.workload.weak_verdict().is_none();
+        let is_checked = self.watches_agreement() || is_linearizable;
+        !is_checked || self.may_diverge() || !self.diverging_faults().is_empty()
     }
 
     /// The faults for which an existing cluster must be checked. Later rounds may draw any other node.

@@ -115,18 +115,31 @@ pub struct Logs {
     nodes: PathBuf,
     /// Per log: its size at each time, ascending.
     times: BTreeMap<PathBuf, Vec<(u64, Time)>>,
+    /// Whether each log must be as long as its last recorded size.
+    has_final_sizes: bool,
 }
 
 impl Logs {
-    /// `nodes` is the directory with the logs, `times` the file of the [`Timestamper`], which may
-    /// be missing.
-    pub fn open(nodes: &Path, times: &Path) -> Logs {
-        Logs { nodes: nodes.to_path_buf(), times: times::read(times) }
+    /// `nodes` is the directory with the logs, and `sizes` are the records of the [`Timestamper`].
+    pub(crate) fn new(nodes: &Path, sizes: Vec<LogSize>) -> Logs {
+        Logs { nodes: nodes.to_path_buf(), times: times::by_log(sizes), has_final_sizes: true }
     }
 
     /// For a run that is still recording, or has no timestamps.
     pub fn without_times(nodes: &Path) -> Logs {
-        Logs { nodes: nodes.to_path_buf(), times: BTreeMap::new() }
+        Logs::new(nodes, Vec::new())
+    }
+
+    pub(crate) fn without_final_sizes(self) -> Logs {
+        Logs { has_final_sizes: false, ..self }
+    }
+
+    /// The bytes that a log had at the end of the run and lacks now.
+    pub fn missing_bytes(&self, log: &LogFile) -> u64 {
+        let path = log.path();
+        let last = self.times.get(&path).filter(|_| self.has_final_sizes).and_then(|it| it.last());
+        let present = self.nodes.join(path).metadata().map_or(0, |it| it.len());
+        last.map_or(0, |(recorded, _)| recorded.saturating_sub(present))
     }
 
     /// Streams the lines of a log.

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::{LogFile, Logs};
+use crate::RunFolder;
 
 /// Appends text to a log under `folder/nodes`, as if it arrived at that millisecond.
 pub fn append(folder: &Path, log: &str, millisecond: u64, text: &str) {
@@ -20,7 +21,7 @@ pub fn append(folder: &Path, log: &str, millisecond: u64, text: &str) {
 }
 
 pub fn open(folder: &Path) -> Logs {
-    Logs::open(&folder.join("nodes"), &folder.join("log-times.jsonl"))
+    RunFolder::at(folder.into()).logs().unwrap()
 }
 
 pub fn server_log(node: &str) -> LogFile {

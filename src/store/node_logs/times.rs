@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::CString;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, Read, Write};
 use std::os::fd::{AsFd, AsRawFd, FromRawFd};
 use std::os::unix::ffi::OsStrExt;
@@ -124,11 +124,10 @@ fn wait(mut changes: &File) {
     let _ = changes.read(&mut [0; 4096]);
 }
 
-/// The sizes of each log over time. Empty if the file is missing; a torn line is skipped.
-pub fn read(file: &Path) -> BTreeMap<PathBuf, Vec<(u64, Time)>> {
+/// The sizes of each log over time.
+pub(super) fn by_log(entries: Vec<LogSize>) -> BTreeMap<PathBuf, Vec<(u64, Time)>> {
     let mut times: BTreeMap<PathBuf, Vec<(u64, Time)>> = BTreeMap::new();
-    let text = fs::read_to_string(file).unwrap_or_default();
-    for entry in text.lines().filter_map(|line| serde_json::from_str::<LogSize>(line).ok()) {
+    for entry in entries {
         let sizes = times.entry(entry.log).or_default();
         // In runs of earlier releases, `echo > /dev/stdout` could truncate the log.
         if sizes.last().is_some_and(|(size, _)| *size > entry.size) {
@@ -141,7 +140,10 @@ pub fn read(file: &Path) -> BTreeMap<PathBuf, Vec<(u64, Time)>> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
+    use crate::RunFolder;
     use crate::node_logs::sample::server_log;
 
     #[test]
@@ -153,7 +155,8 @@ mod tests {
         log.write_all(b"start\n").unwrap();
         let clock = Clock::start();
         let stamper = Timestamper::start(nodes.path(), &[server_log("n1")], &file, clock).unwrap();
-        let sizes = || read(&file).remove(Path::new("n1/log")).unwrap();
+        let run = RunFolder::at(nodes.path().into());
+        let sizes = || by_log(run.lines_at(&file).unwrap()).remove(Path::new("n1/log")).unwrap();
         let before = clock.now();
         log.write_all(b"one\n").unwrap();
         while sizes().len() < 2 {

@@ -15,6 +15,7 @@
 //! | ids | generate | an id that is issued again |
 //! | names | claim every granted name again | a name that is granted again |
 //! | stock | take each item until it is refused | takes beyond the initial stock |
+//! | sql | read the IDs of the commits | an ID that is absent |
 //!
 //! Sets have no audit: [`convergence`](splitbrain_checkers::convergence) accounts for every element.
 //! Locks store nothing.
@@ -55,8 +56,6 @@ pub struct Audit {
     pub lost: usize,
     /// The indices of the lost writes, if each can be identified.
     pub lost_writes: Vec<u64>,
-    /// Of `lost`, the writes that were replaced by an earlier write which their client had not seen.
-    pub reordered: usize,
     /// Present if anything was lost.
     pub counterexample: Option<Witness>,
     /// Whether the final reads got the responses that the comparison needs.
@@ -66,7 +65,7 @@ pub struct Audit {
 }
 
 /// Splits a history by key. Final reads are the operations after the start of the `settle` phase; for
-/// types with replica reads, the last successful one at each node.
+/// types with replica reads, the last successful one at each node with each input.
 pub fn trails<'h>(data_type: &DataType, history: &'h History) -> Vec<Trail<'h>> {
     let settle = settle_start(history);
     let mut trails: BTreeMap<&Name, Trail<'h>> = BTreeMap::new();
@@ -78,7 +77,8 @@ pub fn trails<'h>(data_type: &DataType, history: &'h History) -> Vec<Trail<'h>> 
                 // A hunt also reads the replicas between episodes.
                 let is_final = operation.invoke >= settle || settle == Time::MAX;
                 if is_final && operation.outcome == Outcome::Ok {
-                    trail.finals.retain(|earlier| earlier.node != operation.node);
+                    let request = (&operation.node, &operation.input);
+                    trail.finals.retain(|earlier| (&earlier.node, &earlier.input) != request);
                     trail.finals.push(operation);
                 }
             } else if operation.invoke >= settle && data_type.copies.is_none() {
@@ -124,7 +124,12 @@ fn vanished(trail: &Trail<'_>) -> Option<Witness> {
 
 impl Trail<'_> {
     /// `write` was acknowledged, but `read` contradicts it: `found` says how.
-    fn counterexample(&self, write: &Operation, read: &Operation, found: &str) -> Witness {
+    pub(crate) fn counterexample(
+        &self,
+        write: &Operation,
+        read: &Operation,
+        found: &str,
+    ) -> Witness {
         let at = |operation: &Operation| {
             operation.node.as_ref().map(|node| format!(" at {node}")).unwrap_or_default()
         };

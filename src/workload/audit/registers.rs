@@ -1,11 +1,11 @@
 //! Keys whose writes replace each other. Only the last write is visible to the final reads.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_checkers::history::{Function, Name, Operation, Outcome, Time, Value};
+use splitbrain_checkers::history::{Function, History, Name, Operation, Outcome, Time, Value};
 
-use super::{Audit, Trail, finish, members, succeeded};
-use crate::steps;
+use super::{Audit, Trail, finish, members, succeeded, trails};
+use crate::{WorkloadType, steps};
 
 /// The value that an operation leaves in the key.
 pub fn written<'o>(operation: &'o Operation, key: &Name) -> Option<&'o Value> {
@@ -83,21 +83,51 @@ pub fn audit(trail: &Trail<'_>) -> Audit {
         };
         audit.lost_writes = writes.iter().filter(is_lost).map(|write| write.index).collect();
         audit.lost = audit.lost_writes.len();
-        let has_seen = |write: &Operation, value: &Value| {
-            succeeded(&trail.workload).any(|it| {
-                (it.process == write.process && it.index <= write.index)
-                    && [written(it, key), found(it, key)].contains(&Some(value))
-            })
-        };
-        let is_reordered = |write: &&&Operation| {
-            finals.iter().any(|(_, value)| **value != Value::Nil && !has_seen(write, value))
-        };
-        audit.reordered = writes.iter().filter(is_lost).filter(is_reordered).count();
         let found = format!("returned {value:#}");
         let last = writes.iter().rfind(is_lost);
         audit.counterexample = last.map(|write| trail.counterexample(write, read, &found));
     }
     audit
+}
+
+/// Whether a write that the key's `last` value does not reflect has lost to another of its `operations`. The delete
+/// of a key that was written once has no rival.
+pub fn is_conflict(operations: &[&Operation], key: &Name, lost: &Operation, last: &Value) -> bool {
+    let others =
+        operations.iter().filter(|it| it.index != lost.index && it.outcome != Outcome::Fail);
+    let mut others = others.filter(|it| written(it, key).is_some());
+    match last {
+        Value::Nil => others.any(|it| it.is_delete()),
+        _ => !lost.is_delete() || others.count() > 1,
+    }
+}
+
+/// Those of the `lost` writes, by index, that are [conflicts](is_conflict) in every key that misses them.
+pub fn conflicts(
+    data_type: &'static dyn WorkloadType,
+    history: &History,
+    lost: &[u64],
+) -> BTreeSet<u64> {
+    if lost.is_empty() || !data_type.properties().overwrites {
+        return BTreeSet::new();
+    }
+    let mut conflicts = BTreeSet::from_iter(lost.iter().copied());
+    for trail in trails(data_type, history) {
+        let (key, writers) = (&trail.key, Writers::new(&trail));
+        let finals = succeeded(&trail.finals).filter_map(|read| Some((read, found(read, key)?)));
+        let finals = Vec::from_iter(finals);
+        for write in trail.workload.iter().filter(|it| written(it, key).is_some()) {
+            // A transaction may be lost in one of its keys, and kept in another.
+            let is_explained = |(read, value): &(&Operation, &Value)| {
+                !writers.misses(read, value, write)
+                    || is_conflict(&trail.workload, key, write, value)
+            };
+            if conflicts.contains(&write.index) && !finals.iter().any(is_explained) {
+                conflicts.remove(&write.index);
+            }
+        }
+    }
+    conflicts
 }
 
 /// By completion.

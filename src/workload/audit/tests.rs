@@ -98,3 +98,22 @@ fn a_delete_explains_nil() {
         );
     }
 }
+
+#[test]
+fn a_lost_write_is_a_conflict_only_if_it_has_a_rival() {
+    for (writes, last, expected) in [
+        ("0 write@k 1 0..1\n0 write@k 2 2..3", Value::Int(1), true),
+        ("0 write@k 1 0..1\n0 write@k 2 2..3", Value::Nil, false),
+        ("0 delete@k 0..1\n0 write@k 2 2..3", Value::Nil, true),
+        ("0 write@k 1 0..1\n0 delete@k 2..3", Value::Int(1), false),
+        ("0 write@k 1 0..1\n0 write@k 2 2..3\n0 delete@k 4..5", Value::Int(2), true),
+    ] {
+        let history = splitbrain_checkers::notation::history(writes);
+        let (all, key) = (Vec::from_iter(&history.operations), "k".into());
+        assert_eq!(
+            registers::is_conflict(&all, &key, all[all.len() - 1], &last),
+            expected,
+            "{writes}"
+        );
+    }
+}

@@ -7,17 +7,18 @@
 use std::collections::BTreeMap;
 
 use splitbrain_checkers::availability::Class;
-use splitbrain_checkers::convergence::{self, Lost, Settings};
+use splitbrain_checkers::convergence::{self, Breach, Settings};
 use splitbrain_checkers::history::{Function, History, Name, Operation, Outcome, Time, Value};
 
 use crate::DataType;
+use crate::audit::registers::is_conflict;
 
 /// The missing writes for which replicas that agree are polled further.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Patience {
     #[default]
     None,
-    /// Not those of a register that yielded to a write at another node, which their own had not returned.
+    /// Not those that lost to [another write](is_conflict).
     ExceptConflicts,
     AllWrites,
 }
@@ -28,8 +29,6 @@ pub struct Expected {
     patience: Patience,
     data: convergence::DataType,
     writes: BTreeMap<Name, Vec<Operation>>,
-    /// The successful reads, if conflicts are accepted.
-    reads: BTreeMap<Name, Vec<Operation>>,
     /// The history without its operations.
     frame: History,
 }
@@ -38,23 +37,14 @@ impl Expected {
     /// `history` includes the start of the `settle` phase.
     pub fn of(data_type: &DataType, mut history: History, patience: Patience) -> Expected {
         let mut writes: BTreeMap<Name, Vec<Operation>> = BTreeMap::new();
-        let mut reads: BTreeMap<Name, Vec<Operation>> = BTreeMap::new();
         for operation in std::mem::take(&mut history.operations) {
             let Some(key) = operation.key.clone() else { continue };
             if Class::of(&operation.f) == Some(Class::Write) {
                 writes.entry(key).or_default().push(operation);
-            } else if patience == Patience::ExceptConflicts && operation.outcome == Outcome::Ok {
-                reads.entry(key).or_default().push(operation);
             }
         }
         history.nemesis.retain(|event| event.f.as_str() == "settle");
-        Expected {
-            patience,
-            data: data_type.copies.unwrap_or_default(),
-            writes,
-            reads,
-            frame: history,
-        }
+        Expected { patience, data: data_type.copies.unwrap_or_default(), writes, frame: history }
     }
 
     /// Asks the checker what it would find if this were the key's final state.
@@ -77,16 +67,16 @@ impl Expected {
         let (found, _) = convergence::check(&history, &[node], &settings);
         let has_conflicts = (self.patience, self.data)
             == (Patience::ExceptConflicts, convergence::DataType::Register);
-        let winner = writes.iter().find(|it| has_conflicts && it.written() == Some(state));
-        let is_conflict = |lost: &Lost| {
-            let mut reads = self.reads.get(key).into_iter().flatten();
-            winner.is_some_and(|it| it.node != lost.node)
-                && !reads.any(|read| {
-                    read.node == lost.node
-                        && read.output == *state
-                        && read.invoke < lost.acknowledged
-                })
+        let writes = Vec::from_iter(writes);
+        let is_allowed = |index: u64| {
+            let mut lost = writes.iter().filter(|it| it.index == index);
+            has_conflicts && lost.any(|it| is_conflict(&writes, key, it, state))
         };
-        found.lost.iter().all(is_conflict) && found.breaches.is_empty()
+        let is_allowed_breach = |breach: &Breach| match breach {
+            Breach::Resurrected { removed_by, .. } => is_allowed(*removed_by),
+            _ => false,
+        };
+        found.lost.iter().all(|it| is_allowed(it.write))
+            && found.breaches.iter().all(is_allowed_breach)
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! The reads are recorded in the history, where the checkers judge them.
 
-mod audited;
+pub(crate) mod audited;
 pub mod comparison;
 mod expected;
 pub mod replicas;
@@ -12,7 +12,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 pub use expected::{Expected, Patience};
 use futures::future::LocalBoxFuture;
-use replicas::{Replicas, serve_expected};
+use replicas::Replicas;
 use splitbrain_checkers::history::{History, Name, Operation, Time};
 use splitbrain_support::error::HarnessFault;
 use splitbrain_targets::driver::Request;
@@ -50,8 +50,6 @@ pub struct Settle<'a> {
     /// The maximum length of the phase, not counting the time to read the history.
     pub limit: Duration,
     pub patience: Patience,
-    /// If false, the replicas are polled only to explain a read of the clients that is wrong or has failed.
-    pub needs_polls: bool,
     /// Records a nemesis event.
     pub mark: &'a dyn Fn(&str) -> Result<(), HarnessFault>,
     /// Reads the history so far when it is awaited.
@@ -65,14 +63,7 @@ impl Settle<'_> {
         if data_type.copies.is_some() {
             let keys = objects.keys();
             let expected = match self.patience {
-                Patience::None if self.needs_polls => Expected::default(),
-                Patience::None => {
-                    let written = Expected::of(data_type, history.await?, Patience::AllWrites);
-                    if serve_expected(nodes, data_type, &keys, &written).await {
-                        return Ok(());
-                    }
-                    Expected::default()
-                }
+                Patience::None => Expected::default(),
                 patience => Expected::of(data_type, history.await?, patience),
             };
             let replicas = Replicas { nodes: self.replicas, data_type };

@@ -187,25 +187,6 @@ impl Replicas<'_> {
     }
 }
 
-/// Reads every key at each node in turn. Returns whether all nodes returned the same, expected state.
-pub async fn serve_expected(
-    nodes: &[&dyn SettleClient],
-    data_type: &'static dyn WorkloadType,
-    keys: &[Name],
-    expected: &Expected,
-) -> bool {
-    let mut rows = BTreeMap::<Name, Vec<Copy>>::new();
-    for node in nodes {
-        for (key, copy) in read_each(*node, data_type, &Function::Read, keys).await {
-            rows.entry(key).or_default().push(copy.canonical(data_type));
-        }
-    }
-    keys.iter().all(|key| {
-        let row = rows.get(key).filter(|row| row.len() == nodes.len());
-        row.and_then(agreed).is_some_and(|state| expected.is_met(key, state))
-    })
-}
-
 /// Reads every key once at one node.
 pub async fn read_each(
     node: &dyn SettleClient,

@@ -36,8 +36,6 @@ pub(super) const PROPERTIES: Properties = Properties {
     spans_run: true,
 };
 
-pub(super) const SETTLE: &str = "final check of every invariant";
-
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Script {

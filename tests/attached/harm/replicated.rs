@@ -58,8 +58,8 @@ fn summary(run: &Run) -> &str {
 }
 
 fn assert_no_recovery(run: &Run) {
-    let reason = &run.verdict["outcome"]["reasons"][0];
-    assert!(run.exit == 1 && reason["name"] == "recovers", "{}", run.story());
+    let label = &run.verdict["outcome"]["label"];
+    assert!(run.exit == 1 && label == "no recovery", "{}", run.story());
     assert!(summary(run).starts_with("replication stopped on n2"), "{}", run.story());
 }
 

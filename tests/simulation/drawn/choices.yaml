@@ -1,7 +1,7 @@
 # The parts of the drawn workload files. A change gives every seed another file.
 #
 # A choice is drawn with the probability `share`, if the workload has one of the tags in `only` and none in `except`.
-# Its tags are its type, the names of the choices drawn so far, `one-node`, `emulated`, `diverging`, and the fault that the
+# Its tags are its type, the names of the choices drawn so far, `one-node`, `emulated`, `several`, `diverging`, and the fault that the
 # store's flaw requires: `needs-crash`, `needs-partition` or `any-fault`.
 
 target: |
@@ -78,13 +78,15 @@ fields:
   - { name: key-choice, share: 0.1, only: [register], values: [targeted] }
   - { name: value-size, share: 0.05, only: [register], values: [32B] }
   - { name: promise, share: 0.08, values: [the data stays correct] }
-  - { name: assume, share: 0.1, only: [register, set, counter], except: [promise], values: [AP] }
-  - { name: assume, share: 0.8, only: [diverging], except: [promise], values: [AP, neither] }
-  - { name: diverges, share: 0.15, only: [assume], values: ["true"] }
+  - { name: adapt, share: 0.1, except: [several], values: ["true"] }
+  - { name: assume, share: 0.2, only: [register, set, counter], except: [promise], values: [AP, mixed, neither] }
+  - { name: diverges, share: 0.3, only: [diverging], values: ["true"] }
+  - { name: diverges, share: 0.05, values: ["true"] }
+  - { name: loses, share: 0.1, values: ["true"] }
 
   - { name: check, share: 0.1, values: [durable] }
   - { name: check, share: 0.15, only: [register, set, counter, g-counter, pn-counter], values: [convergent, eventual] }
-  - { name: check, share: 0.3, only: [register], values: [linearizable, read-your-writes, "linearizable, durable", "read-your-writes, durable"] }
+  - { name: check, share: 0.3, only: [register], values: [linearizable, cache, read-your-writes, "linearizable, durable", "read-your-writes, durable"] }
   - { name: check, share: 0.3, only: [set], values: [linearizable, set-full, "set-full, durable"] }
   - { name: check, share: 0.3, only: [counter], values: [linearizable, eventual-counter, "linearizable, durable"] }
   - { name: check, share: 0.3, only: [g-counter, pn-counter], values: [eventual-counter, "eventual-counter, durable"] }
@@ -103,6 +105,7 @@ fields:
 
   # Each limit is followed by a tighter one.
   - { name: expect, share: 0.25, values: [lost<10, lost<3, lost=0] }
+  - { name: expect, share: 0.1, only: [register], except: [check, operations], values: [stale-by<60s, stale-by<30s] }
   - { name: expect, share: 0.06, values: [errors<90%, errors<25%, errors<2%] }
   - { name: expect, share: 0.06, values: [uptime>10%, uptime>75%, uptime>98%] }
   - { name: expect, share: 0.04, except: [empty-start], values: [p50<500ms, p50<100ms] }

@@ -38,6 +38,7 @@ impl File {
             }
         }
         let count = pick(random, &[1, 1, 1, 1, 1, 1, 1, 2]);
+        tags.extend((count > 1).then_some("several"));
         let workloads = (0..count).map(|_| Workload::draw(design, tags.clone(), random)).collect();
         File { workloads, phases }
     }
@@ -105,29 +106,25 @@ impl Workload {
         Choices::get().tight.iter().any(|it| self.field("expect") == Some(it.as_str()))
     }
 
-    pub fn assumes_verdict(&self) -> bool {
-        self.field("assume").is_some()
+    fn checks(&self, name: &str) -> bool {
+        self.field("check").is_some_and(|all| all.split(", ").any(|it| it == name))
     }
 
+    /// The rule for replicas: only `diverges` lets them stay different.
     pub fn allows_divergence(&self) -> bool {
-        let omits_agreement =
-            |all: &str| !all.split(", ").any(|it| ["convergent", "eventual"].contains(&it));
-        self.field("diverges").is_some() || self.field("check").is_some_and(omits_agreement)
+        self.field("diverges").is_some()
     }
 
-    /// The most lost writes with which a pass is right. `None` if the file does not rule out this flaw.
-    pub fn allowed_loss(&self, flaw: Flaw) -> Option<usize> {
-        let is_checked = self
-            .field("check")
-            .is_none_or(|all| all.contains("durable") || all.contains("convergent"));
-        // AP allows a store to replace a whole object in a conflict.
-        let is_excused = self.field("assume").is_some()
-            && self.field("type") != Some("register")
-            && flaw != Flaw::Erases;
-        match self.field("expect") {
-            _ if is_checked && !is_excused => Some(0),
-            Some("lost=0") => Some(0),
-            limit => Some(limit?.strip_prefix("lost<")?.parse::<usize>().unwrap() - 1),
+    /// The rule for lost writes: how many a limit allows, or `None` if the file allows any number by name.
+    pub fn allowed_loss(&self) -> Option<usize> {
+        let is_lossy =
+            (self.checks("at-most-once") || self.checks("cache")) && !self.checks("durable");
+        match self.field("expect").and_then(|it| it.strip_prefix("lost")) {
+            Some(limit) => {
+                Some(limit.strip_prefix('<').map_or(0, |it| it.parse::<usize>().unwrap() - 1))
+            }
+            None if is_lossy || self.field("loses").is_some() => None,
+            None => Some(0),
         }
     }
 

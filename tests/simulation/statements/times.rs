@@ -26,7 +26,12 @@ pub fn false_statements(run: &RunData, summary: &str, truth: &Truth) -> Vec<Stri
         wrong.extend(false_downtime(downtime, &gaps(downtime.class, None)));
     }
     let lost = Vec::from_iter(truth.lost().iter().map(|it| it.handled.time));
-    let window = lost.iter().max().zip(lost.iter().min()).map(|(last, first)| last.since(*first));
+    // The window lasts until the fault that followed the lost writes, if there is one.
+    let until_fault = |last: &Time| {
+        run.partitions.iter().map(|it| it.began).find(|it| it > last).unwrap_or(*last)
+    };
+    let end = lost.iter().max().map(until_fault);
+    let window = end.zip(lost.iter().min()).map(|(end, first)| end.since(*first));
     let failover = (0..NODES).map(|it| gaps(Class::Write, Some(it)).iter().sum::<Duration>()).max();
     let age = truth.stale_reads().iter().map(|it| it.1).max();
     let down = metrics.downtime.as_ref().map(|it| it.worst.time);

@@ -103,6 +103,9 @@ fn a_run_with_an_incomplete_record_of_its_processes_is_unknown() {
     }
     fs::remove_file(file).unwrap();
     assert_eq!(report(&folder), 2);
+    // The runs up to 0.5.0 do not count their lines.
+    fs::remove_file(folder.join("line-counts.json")).unwrap();
+    assert_eq!(report(&folder), 2);
     assert!(text(&folder.join("summary.json")).contains("processes.jsonl is missing"));
 }
 

@@ -51,7 +51,9 @@ fn a_late_recovery_and_a_failover_pass() {
         assert_eq!(run.end(), 0, "{bug}: {}{}", run.stdout(), run.stderr());
         assert!(!run.run().join("recovery.json").exists() && !run.stdout().contains("recovers"));
         assert!(!run.run().join("nodes/n2/stacks.txt").exists());
-        fs::remove_file(run.run().join("probes.jsonl")).unwrap();
+        for file in ["probes.jsonl", "line-counts.json"] {
+            fs::remove_file(run.run().join(file)).unwrap();
+        }
         assert_eq!(
             splitbrain().arg("report").arg(run.run()).output().unwrap().status.code(),
             Some(2)

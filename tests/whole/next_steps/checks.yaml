@@ -69,15 +69,6 @@
     phases: [healthy: 3s, settle: 5s]
   edits: [<1ms: <5s]
 
-- step: check `linearizable` and `convergent`
-  target: "{ extends: store.yaml, nodes: 2, settings: { flaw: no-replication } }"
-  workload: |
-    operations: { read: 1, write: 1 }
-    check: [durable]
-    phases: [healthy: 3s, settle: 5s]
-  edits: [durable: "linearizable, convergent"]
-  exit: 1
-
 - step: put a front end on each side
   target: |
     driver: reference
@@ -102,8 +93,8 @@
     phases: [healthy: 3s, { partition: { groups: [[a], [n1, n2, n3, b]] }, for: 25s }, healthy: 3s]
   edits: ["a], [n1, ": "a, n1], ["]
 
-# The summary names the writes that a weak model allows to be reordered.
-- step: reordered
+# The summary names the conflicts that a weak model allows.
+- step: conflicts are allowed
   is-warning: true
   workload: |
     type: rw-register

@@ -2,10 +2,10 @@
 
 - step: or use `--after-recovery`
   workload: &pause "phases: [healthy: 2s, { pause: n1, for: 1s }, healthy: 2s]"
-  script: $RUN -- true
+  script: $RUN -- sh -c 'curl -so /dev/null --noproxy "*" $SPLITBRAIN_N2/status'
   edits:
     - $RUN: $RUN --after-recovery
-    - "-- true": "-- sh -c 'until [ -e $SPLITBRAIN_DONE ]; do sleep 0.1; done'"
+    - "/status": "/status; until [ -e $SPLITBRAIN_DONE ]; do sleep 0.1; done"
 
 - step: connect the command to $SPLITBRAIN_ADDRESSES
   workload: *pause
@@ -16,7 +16,8 @@
 
 - step: add a fault to `phases`
   workload: "phases: [healthy: 3s]"
-  script: $RUN -- sh -c 'until [ -e $SPLITBRAIN_DONE ]; do sleep 0.1; done'
+  script: >
+    $RUN -- sh -c 'until [ -e $SPLITBRAIN_DONE ]; do curl -so /dev/null --noproxy "*" $SPLITBRAIN_N2/status; sleep 0.1; done'
   edits: ["healthy: 3s": "healthy: 2s, { pause: n1, for: 1s }, healthy: 2s"]
 
 - step: without `--fail-fast`

@@ -71,7 +71,7 @@ pub(super) fn cause(run: &RunData) -> Option<FailureCause> {
 
 fn behaviour(run: &RunData, found: &Match) -> String {
     let is_partial =
-        has_diverged(run) && !run.plan.may_diverge(true) && !found.explains_divergence(run);
+        has_diverged(run) && !run.plan.may_diverge() && !found.explains_divergence(run);
     let rest = if is_partial { ", which does not explain the divergence" } else { "" };
     format!("{}{rest}", found.remedy.behaviour)
 }

@@ -16,7 +16,6 @@ use crate::explain::violations::Proof;
 use crate::input::requests::Retries;
 use crate::judge::checks::{CheckResult, Role};
 use crate::judge::outcome::{FailureCause, Party};
-use crate::measure::replicas::Cause;
 use crate::run_data::RunData;
 
 /// Ends a sentence that begins with a condition.
@@ -26,6 +25,7 @@ const READ_THE_PAGE: &str = "Read the counterexample on the page, and the merged
 
 const KEEPS_WRITES: &str = "syncs and replicates each write first";
 
+const ALLOW_LOSS: &str = " If it loses writes by design, pass `--loses`.";
 const DIVERGENCE: &str = "Look in the logs for why replication has stopped. If it is only slow, raise `settle` or the \
     target's `repair-time`. If it diverges by design, pass `--diverges`.";
 
@@ -55,13 +55,15 @@ pub(super) fn cause(run: &RunData, result: Option<&CheckResult>) -> FailureCause
         let evidence = "it acknowledged writes that it kept only in memory";
         return probable(evidence, &advice("syncs each write to its data directory first"));
     }
-    // Such a store is meant to serve without a majority, and its conflicts are excused.
-    if let Some(verdict) = run.plan.workload.weak_verdict().filter(|_| result.is_some()) {
-        let evidence = format!("the verdict `{verdict}` does not excuse this violation");
-        let fix = if is_loss { advice(KEEPS_WRITES) } else { general_advice() };
+    let has_leader = !run.diagnosis.leaders.is_empty();
+    // A leaderless store of this kind is meant to serve without a majority.
+    if let Some(verdict) = run.plan.workload.weak_verdict().filter(|_| result.is_some())
+        && !(is_loss && has_leader)
+    {
+        let evidence = format!("the verdict `{verdict}` does not allow this violation");
+        let fix = if is_loss { advice(KEEPS_WRITES) + ALLOW_LOSS } else { general_advice() };
         return probable(&evidence, &fix);
     }
-    let has_leader = !run.diagnosis.leaders.is_empty();
     if is_loss && !has_leader && has_only_conflicts(run) {
         let evidence =
             "it accepted concurrent writes to a key at several nodes, and kept only one of them";
@@ -156,7 +158,7 @@ pub(crate) fn has_early_loss(run: &RunData) -> bool {
 /// Without contested keys, a loss can look like a conflict and be a rollback.
 fn has_only_conflicts(run: &RunData) -> bool {
     let mut conflicts = run.replicas.iter().flat_map(|it| &it.answers.conflicts);
-    run.worst_loss() == Some(Cause::Conflict) && conflicts.any(|it| it.contested > 0)
+    run.durability.has_only_conflicts() && conflicts.any(|it| it.contested > 0)
 }
 
 fn repeated(run: &RunData, result: &CheckResult) -> FailureCause {

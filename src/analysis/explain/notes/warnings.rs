@@ -12,7 +12,7 @@ use splitbrain_checkers::response::Response;
 use splitbrain_drivers::errors::is_not_leader;
 use splitbrain_faults::fault_names;
 use splitbrain_spec::Note;
-use splitbrain_spec::NoteKind::{self, Errors, RejectedWrites, UncheckedLoss, Untested};
+use splitbrain_spec::NoteKind::{self, Errors, RejectedWrites, Untested};
 use splitbrain_support::text;
 use splitbrain_targets::types::REPLICA_READ;
 use splitbrain_workload::types::shell::UNREADABLE;
@@ -23,26 +23,21 @@ use super::restart_loops::restart_loops;
 use super::target_defaults::decisive_defaults;
 use crate::input::requests::Retries;
 use crate::input::window::invoked_in;
-use crate::judge::checks::{Role, durable};
+use crate::judge::checks::{Role, client, damaged, durable};
 use crate::judge::outcome::Status;
 use crate::judge::outside_files;
 use crate::judge::unverified::RandomFaults;
 use crate::measure::overlaps::{Overlaps, exhausted};
-use crate::measure::replicas::{Cause, Replicas};
+use crate::measure::replicas::Replicas;
 use crate::measure::succession::Succession;
 use crate::measure::{baseline, exceptions, rejected_writes};
 use crate::run_data::RunData;
 
 pub(crate) fn all(data: &RunData) -> Vec<Note> {
     let command = data.diagnosis.command.iter().flat_map(|it| it.warnings(&data.partitions));
-    // `eventual` is for stores that discard writes by design.
-    let unchecked = data.unchecked_loss.as_ref().filter(|_| !data.plan.workload.checks_agreement());
-    let unchecked = unchecked
-        .map(|loss| format!("the final reads show {loss}.{}", how_to_fail(data, "`durable`")));
     let mut all = vec![
         rejected_writes::example(data).map(|it| RejectedWrites.with(it)),
-        baseline::of(data).warning().map(|it| Errors.about("baseline", it)),
-        unchecked.map(|it| UncheckedLoss.with(it)),
+        baseline::of(data).warning(&data.plan).map(|it| Errors.about("baseline", it)),
         unreturned_calls(data).map(|it| Errors.about("unreturned", it)),
         repeated_exceptions(data).map(|it| Errors.about("exceptions", it)),
         single_process(data).map(|it| Untested.about("processes", it)),
@@ -57,8 +52,6 @@ pub(crate) fn all(data: &RunData) -> Vec<Note> {
             serial.map(|it| Untested.about("races", it)),
             used_up.map(|it| Untested.about("writes", it)),
             untested_failover(data).map(|it| Untested.about("failover", it)),
-            unexplained_loss(data).map(Note::warning),
-            loss_under_clock_faults(data).map(|it| Untested.about("clocks", it)),
             unmoved_clients(data).map(|it| Untested.about("routing", it)),
         ]);
     }
@@ -81,14 +74,6 @@ pub(crate) fn all(data: &RunData) -> Vec<Note> {
         .chain(blind_spots)
         .chain(command)
         .collect()
-}
-
-/// The advice to check what a run has only observed. A run that has failed needs none.
-fn how_to_fail(data: &RunData, check: &str) -> String {
-    match data.outcome.status {
-        Status::Fail => String::new(),
-        _ => format!(" Add {check} to `check` to fail such a run."),
-    }
 }
 
 /// An application would wait for each of them forever, unless it has a timeout of its own.
@@ -119,22 +104,16 @@ fn repeated_exceptions(data: &RunData) -> Option<String> {
     Some(Vec::from_iter(sentences).join(" ")).filter(|it| !it.is_empty())
 }
 
+/// Only the runs up to 0.5.0 can pass with a single process.
 fn single_process(data: &RunData) -> Option<String> {
-    let (code, error) =
-        (data.plan.workload.code()?, data.diagnosis.client.single_process.as_ref()?);
-    let reason = error.lines().last().unwrap_or_default().trim_start_matches([' ', '|']);
-    Some(format!(
-        "a second process of {} did not start ({}), so one process per node made all calls. Its cache or \
-         open transaction could have answered the final reads.",
-        code.name(),
-        text::excerpt(reason)
-    ))
+    let code = data.plan.workload.code().filter(|_| !data.plan.decisions.covers_whole_run)?;
+    client::single_process(code.name(), &data.diagnosis.client).map(|message| message + ".")
 }
 
-/// A corrupt value reaches no check, nor does a violation that an invariant reports by failing.
+/// An error message in place of a result reaches no check, nor does an invariant that failed.
 fn unjudged_output(data: &RunData) -> Option<String> {
     let workload = &data.plan.workload;
-    workload.shell.as_ref()?;
+    workload.shell.as_ref().filter(|_| damaged::find(&data.plan, &data.history).is_none())?;
     let errors = Vec::from_iter(data.history.operations.iter().filter_map(|it| {
         let is_outage = matches!(it.response(), Response::Timeout | Response::Unavailable);
         let is_unjudged = it.f.as_str() == INVARIANT && !is_outage;
@@ -173,32 +152,6 @@ fn unforwarded_requests(data: &RunData) -> Option<String> {
              rejection in `{field}` of the target's `{}` section.",
             target.driver_name()
         )
-    })
-}
-
-fn unexplained_loss(data: &RunData) -> Option<String> {
-    let workload = &data.plan.workload;
-    let warning = match data.worst_loss().filter(|it| *it > Cause::Rollback)? {
-        _ if workload.checks_loss() => {
-            "lost writes were taken for a rollback, because the target reports no leader for their keys."
-        }
-        _ if workload.checks_agreement() => {
-            "no conflict or recorded leader change explains some discarded writes."
-        }
-        _ => return None,
-    };
-    Some(warning.into())
-}
-
-/// Under a clock fault, even a write that followed its node's own read counts as the loser of a conflict.
-fn loss_under_clock_faults(data: &RunData) -> Option<String> {
-    let is_excused = data.worst_loss() == Some(Cause::Conflict)
-        && data.faults.iter().any(|it| it.fault == "clock")
-        && data.result_named("read-your-writes").is_none();
-    is_excused.then(|| {
-        "a clock fault excuses lost writes even without a conflict. Check `read-your-writes` to test \
-         whether the store orders writes by the wall clock."
-            .into()
     })
 }
 
@@ -258,25 +211,15 @@ impl RunData {
 fn of_replicas(data: &RunData) -> Vec<Note> {
     let about = |subject, message: String| NoteKind::Replicas.about(subject, message);
     let Some(replicas) = &data.replicas else { return Vec::new() };
-    let Replicas { answers, eventual, blind_spot, unwritten_reads, .. } = replicas;
-    if !data.plan.judges_agreement() {
-        // In a failure, wrong values on which the replicas agree only repeat the violation.
-        let is_new = data.outcome.status != Status::Fail || data.replicas_differ();
-        let advice = how_to_fail(data, "it");
-        let message = format!("the final reads violate `eventual`: {}.{advice}", eventual.summary);
-        let is_due = eventual.validity.is_invalid() && is_new;
-        return Vec::from_iter(is_due.then(|| about("eventual", message)));
+    let Replicas { answers, eventual, blind_spot, .. } = replicas;
+    if data.result(Role::Convergence).is_none() {
+        return Vec::new();
     }
     let holds = eventual.validity.is_valid();
     let repaired = text::count(answers.repaired_by_reads, "key", "keys");
-    let has_passed = data.outcome.status == Status::Pass;
     let has_diverged = answers.agree == Some(false);
     let reads = if has_diverged { "the clients' reads after the deadline" } else { "reads" };
     let mut warnings = Vec::new();
-    if let Some(unwritten) = unwritten_reads.as_ref().filter(|_| has_passed) {
-        let message = format!("the history has {unwritten}. Only the final values were checked.");
-        warnings.push(about("reads", message));
-    }
     if let Some(gap) = blind_spot.as_ref().filter(|_| holds) {
         warnings.push(about("gap", format!("{gap}. Put `settle` directly after that fault.")));
     }

@@ -1,6 +1,6 @@
 //! Decides whether the evidence of a run fits the symptom of a recipe's entry.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 
 use splitbrain_checkers::bank::BANK;
 use splitbrain_checkers::history::{Name, Operation, Outcome, Time};
@@ -18,7 +18,6 @@ use crate::explain::violations::{Proof, ViolationKind};
 use crate::input::describe::{end, is_read, is_write, observer};
 use crate::judge::checks::{CheckResult, Role};
 use crate::judge::outcome::Status;
-use crate::measure::replicas::{Cause, Loss};
 use crate::measure::succession::Succession;
 use crate::run_data::RunData;
 
@@ -35,7 +34,7 @@ pub(super) fn shown(run: &RunData, remedy: &Remedy) -> Option<Vec<Name>> {
             fails_on_loss
                 && (has_rollback_in_partition(run) || prevents && has_rollback_after_crash(run))
         }
-        Symptom::Conflicts => fails_on_loss && has_only_conflicts(run),
+        Symptom::Conflicts => fails_on_loss && run.durability.has_only_conflicts(),
         Symptom::StaleReads => has_stale_reads(run, remedy.at),
         Symptom::Divergence => fails_on_loss && has_diverged(run) && has_returning_leader(run),
         Symptom::Anomalies => has_allowed_anomalies(run, remedy),
@@ -50,8 +49,10 @@ fn fails_on_data(run: &RunData) -> bool {
     roles.any(|it| matches!(it, Role::Model(_) | Role::Durability | Role::Convergence))
 }
 
-fn losses(run: &RunData) -> impl Iterator<Item = &Loss> {
-    run.replicas.iter().flat_map(|it| &it.losses)
+/// The lost writes that every replica had returned. No failover discards those.
+fn replicated_losses(run: &RunData) -> impl Iterator<Item = u64> {
+    let losses = run.replicas.iter().flat_map(|it| &it.losses);
+    losses.filter(|it| it.was_replicated).filter_map(|it| it.write)
 }
 
 /// With the removes that were undone.
@@ -72,19 +73,18 @@ fn crashed_nodes(run: &RunData, remedy: &Remedy) -> Option<Vec<Name>> {
         remedy.faults.contains(&fault.fault) && hits_data && !wipe::is_requested(&fault.options)
     };
     let faults = Vec::from_iter(run.faults.iter().filter(can_lose));
-    let causes: HashMap<u64, Cause> =
-        losses(run).filter_map(|it| Some((it.write?, it.cause))).collect();
+    let (replicated, was_replaced) =
+        (HashSet::<u64>::from_iter(replicated_losses(run)), has_failover(run));
     let mut is_shown = false;
     for write in lost_writes(run) {
         let mut later = faults.iter().filter(|it| write.invoke < it.began);
-        match causes.get(&write.index) {
-            Some(Cause::Conflict) => {}
+        if run.replicas.is_some() && was_replaced && !replicated.contains(&write.index) {
             // A promoted replica lacks these writes, whatever the old leader kept.
-            Some(Cause::Rollback) => {
-                is_shown |= !is_in_partition(run, write) && later.any(|it| hits_all_nodes(run, it));
-            }
-            _ if later.next().is_some() => is_shown = true,
-            _ => return None,
+            is_shown |= !is_in_partition(run, write) && later.any(|it| hits_all_nodes(run, it));
+        } else if later.next().is_some() {
+            is_shown = true;
+        } else if !run.durability.conflicts.contains(&write.index) {
+            return None;
         }
     }
     // The increments of a counter cannot be told apart.
@@ -138,7 +138,7 @@ fn is_in_partition(run: &RunData, write: &Operation) -> bool {
 
 /// A loss that no failover explains may be a bug, which a documented behaviour must not hide.
 fn has_rollback_in_partition(run: &RunData) -> bool {
-    if !run.is_cut() || losses(run).any(|it| it.cause >= Cause::Unexplained) {
+    if !run.is_cut() || replicated_losses(run).next().is_some() {
         return false;
     }
     // Replicas that still differ have no final values from which a write could be missing.
@@ -157,13 +157,12 @@ fn has_rollback_in_partition(run: &RunData) -> bool {
                 lost_writes(run).any(|write| (it.began..it.heal_commanded).contains(&write.invoke))
             });
     }
-    let mut rollbacks = losses(run).filter(|it| it.cause == Cause::Rollback);
-    if run.faults.is_empty() {
-        return rollbacks.next().is_some() || rolls_back_acknowledged_write(run);
+    let has_rollback =
+        run.durability.lost + run.durability.undone_removes.len() > 0 && has_failover(run);
+    match run.faults.is_empty() {
+        true => has_rollback || rolls_back_acknowledged_write(run),
+        false => has_rollback && lost_writes(run).any(|write| is_in_partition(run, write)),
     }
-    let lost: HashSet<u64> = rollbacks.filter_map(|it| it.write).collect();
-    let mut writes = run.history.operations.iter().filter(|it| lost.contains(&it.index));
-    writes.any(|write| is_in_partition(run, write))
 }
 
 /// Whether a leader that a fault had stopped was replaced, and its successor lacked acknowledged writes.
@@ -173,7 +172,7 @@ fn has_rollback_after_crash(run: &RunData) -> bool {
     run.durability.lost > 0
         && !run.is_cut()
         && !run.faults.iter().any(destroys_copies)
-        && losses(run).all(|it| it.cause < Cause::Unexplained)
+        && replicated_losses(run).next().is_none()
         && rolls_back_acknowledged_write(run)
 }
 
@@ -184,12 +183,6 @@ fn rolls_back_acknowledged_write(run: &RunData) -> bool {
         |fact: &Fact| matches!(fact, Fact::Stale { missed, .. } if missed.outcome != Outcome::Ok);
     story.patterns.contains(&Pattern::Rollback)
         && !story.steps.iter().any(|it| is_unacknowledged(&it.event.fact))
-}
-
-fn has_only_conflicts(run: &RunData) -> bool {
-    run.durability.lost > 0
-        && losses(run).next().is_some()
-        && losses(run).all(|it| it.cause <= Cause::Replacement)
 }
 
 fn has_stale_reads(run: &RunData, at: Option<Location>) -> bool {

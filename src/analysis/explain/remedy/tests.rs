@@ -85,7 +85,6 @@ fn a_divergence_fits_if_the_crashed_leader_differs() {
             undecidable: None,
             precedes_excuse: false,
             losses: Vec::new(),
-            unwritten_reads: None,
         });
         run.measurements.leaders.clear();
         find(&run).map(|it| it.explains_divergence(&run))

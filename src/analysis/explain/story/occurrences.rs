@@ -118,7 +118,7 @@ pub fn occurrences(run: &RunData, failed: &[&CheckResult]) -> Vec<Occurrence> {
         all.extend(result.incidents.is_empty().then_some(first));
     }
     // The located violations include those that an expected verdict excuses.
-    if run.plan.workload.weak_verdict().is_none() {
+    if !run.plan.workload.may_violate_linearizability() {
         let results = sample(run).filter_map(|it| as_result(run, it, failed));
         all.extend(results.filter_map(|it| examine(run, &it)));
     }

@@ -19,7 +19,6 @@ use crate::explain::remedy::has_diverged;
 use crate::explain::violations::{Proof, Violation};
 use crate::input::describe::{end, is_read, is_transaction, is_write};
 use crate::judge::checks::{CheckResult, Role};
-use crate::measure::replicas::Cause;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -114,8 +113,8 @@ impl<'r> Evidence<'r> {
             }
             Symptom::Lost { write } => {
                 let mut losses = record.run.replicas.iter().flat_map(|it| &it.losses);
-                let is_ruled_out = losses
-                    .any(|it| it.write == Some(write.index) && it.cause == Cause::Unexplained);
+                let is_ruled_out =
+                    losses.any(|it| it.write == Some(write.index) && it.was_replicated);
                 let mut earlier =
                     failovers.iter().copied().filter(|it| it.fault.commanded <= subject.time);
                 rollback = earlier.find(|it| !is_ruled_out && rolls_back(record, it, write));

@@ -47,7 +47,15 @@ pub fn beginnings(clue: Clue, operations: &[&Operation]) -> Vec<Value> {
             let told = told_by_reads(operations.iter().copied()).unwrap_or_default();
             match told.into_iter().next() {
                 Some((_, value)) => vec![value],
-                None => std::iter::once(Value::Nil).chain(first_read(operations)).collect(),
+                None => {
+                    // Only a value that no operation names may explain an early mismatch.
+                    let has_cas = operations.iter().any(|it| it.f == Function::Cas);
+                    let unnamed = has_cas.then(|| Value::from("<unknown>"));
+                    [Some(Value::Nil), first_read(operations), unnamed]
+                        .into_iter()
+                        .flatten()
+                        .collect()
+                }
             }
         }
     }

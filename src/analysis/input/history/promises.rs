@@ -58,16 +58,7 @@ impl Promises {
     /// Takes over a violation that only the run's own check found: the ladder ignores compare-and-set
     /// mismatches. The weaker models keep their results.
     pub(crate) fn with_linearizability(mut self, finding: &Finding) -> Promises {
-        let is_known = self.ladder.step(Model::Linearizable).standing == Standing::Refuted;
-        if is_known || !finding.validity.is_invalid() {
-            return self;
-        }
-        for step in self.ladder.steps.iter_mut().chain(&mut self.ladder.beside) {
-            step.follows_from.take_if(|model| *model == Model::Linearizable);
-            if step.model == Model::Linearizable {
-                (step.standing, step.finding) = (Standing::Refuted, Some(finding.clone()));
-            }
-        }
+        self.ladder.include_linearizability(finding);
         self
     }
 

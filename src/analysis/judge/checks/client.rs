@@ -35,7 +35,11 @@ pub(crate) static CLIENT_CRASH_FREE: CheckDef = CheckDef {
             let doubt = Cause::DamagedRecording.doubt(format!("{CLIENT} is missing or damaged"));
             return context.gaps.incomplete.is_none().then(|| CheckResult::unknown(def, doubt));
         };
-        of_exits(name, record, &context.history().operations)
+        let needs_all_processes = context.recorded.plan.decisions.covers_whole_run;
+        of_exits(name, record, &context.history().operations).or_else(|| {
+            let message = single_process(name, record).filter(|_| needs_all_processes)?;
+            Some(CheckResult::unknown(def, Cause::SingleProcess.doubt(message)))
+        })
     },
 };
 
@@ -63,6 +67,17 @@ pub(crate) static CLIENT_RECOVERS: CheckDef = CheckDef {
 /// If there is one, the outages of the run are the client's.
 pub(super) fn stuck(context: &Context<'_>) -> Option<Stuck> {
     context.processes.client.as_ref()?.stuck
+}
+
+/// Describes a further process that failed to start.
+pub(crate) fn single_process(name: &str, record: &ClientRecord) -> Option<String> {
+    let error = record.single_process.as_ref()?;
+    let reason = error.lines().last().unwrap_or_default().trim_start_matches([' ', '|']);
+    Some(format!(
+        "a second process of {name} did not start ({}), so the cache or an open transaction of the first \
+         could have answered the final reads",
+        text::excerpt(reason)
+    ))
 }
 
 fn of_exits(name: &str, record: &ClientRecord, history: &[Operation]) -> Option<CheckResult> {

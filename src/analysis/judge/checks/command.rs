@@ -1,4 +1,4 @@
-//! `command`: the user's command exited with code 0, and ran under at least one fault or, with
+//! `command`: the user's command exited with code 0, and ran under every fault or, with
 //! `--after-recovery`, after all of them.
 
 use std::time::Duration;
@@ -7,7 +7,7 @@ use anyhow::Context;
 use splitbrain_checkers::finding::{Validity, Witness};
 use splitbrain_checkers::history::Time;
 use splitbrain_checkers::partition::Partition;
-use splitbrain_spec::command::{IGNORED_STAGE, UserCommand};
+use splitbrain_spec::command::UserCommand;
 use splitbrain_spec::{Note, NoteKind};
 use splitbrain_store::RunFolder;
 use splitbrain_store::command::{
@@ -49,10 +49,11 @@ pub struct CommandRun {
     /// `None` if the run ended before its start.
     pub record: Option<CommandRecord>,
     pub output: Vec<OutputLine>,
-    /// The first failed stage of a pipeline that its script has ignored.
-    pub(crate) ignored_stage: Option<String>,
-    /// Whether the workload has clients, which test the nodes whatever the command does.
-    pub(crate) has_clients: bool,
+    /// Whether it must run under every fault. In the runs up to 0.5.0, one was enough.
+    pub(crate) must_see_all_faults: bool,
+    /// Whether it may send nothing, because the workload's clients test the faults that it injects. In the runs up
+    /// to 0.5.0, the clients were enough.
+    pub(crate) may_be_idle: bool,
     /// Whether the workload has faults of its own.
     pub(crate) has_schedule: bool,
     /// Whether only the command could show that an existing cluster served anything.
@@ -69,18 +70,16 @@ impl CommandRun {
     ) -> anyhow::Result<Option<CommandRun>> {
         let Some(command) = plan.command.clone() else { return Ok(None) };
         let record = folder.command().context("command.json")?;
-        let mut output = folder.command_output().context("command.log")?;
-        let ignored_stage =
-            output.iter().find_map(|it| Some(it.text.split_once(IGNORED_STAGE)?.1.to_string()));
-        // Such a line must not be quoted as the command's last.
-        output.retain(|it| !it.text.starts_with(IGNORED_STAGE));
+        let output = folder.command_output().context("command.log")?;
+        let injects_faults = folder.command_faults().is_ok_and(|faults| !faults.is_empty());
+        let covers_whole_run = plan.decisions.covers_whole_run;
         let starts = faults.iter().map(|it| it.began).chain(partitions.iter().map(|it| it.began));
         Ok(Some(CommandRun {
             command,
             record,
             output,
-            ignored_stage,
-            has_clients: plan.workload.clients > 0,
+            must_see_all_faults: covers_whole_run,
+            may_be_idle: plan.workload.clients > 0 && (injects_faults || !covers_whole_run),
             has_schedule: plan.workload.faults().next().is_some(),
             is_sole_client: plan.workload.clients == 0 && plan.target.is_attached(),
             fault_starts: starts.collect(),
@@ -128,7 +127,13 @@ impl CommandRun {
                 text::count(all, "fault", "faults"),
                 text::count(self.earlier().len() + 1, "execution", "executions")
             ),
-            (false, true) => format!("saw only {seen} of {all} faults: it {summary}"),
+            (false, true) => {
+                let summary = format!("saw only {seen} of {all} faults: it {summary}");
+                if self.must_see_all_faults {
+                    return Err(Cause::EarlyCommand.doubt(summary));
+                }
+                summary
+            }
             (false, false) => summary,
         };
         Ok((summary, Validity::Valid))
@@ -171,7 +176,7 @@ impl CommandRun {
             CommandStatus::Code(0) if begun(*time, windows).is_empty() => {
                 return untested(Cause::EarlyCommand, &summary);
             }
-            CommandStatus::Code(0) if self.was_idle() && !self.has_clients => {
+            CommandStatus::Code(0) if self.was_idle() && !self.may_be_idle => {
                 return untested(Cause::IdleCommand, &format!("{status} but {UNSENT}"));
             }
             CommandStatus::Code(0) => return self.judge_success(*time, summary),
@@ -195,8 +200,8 @@ impl CommandRun {
         else {
             return Vec::new();
         };
-        // An exit before the first fault is the reason for the outcome.
-        let is_early = !begun(*time, windows).is_empty()
+        // An exit that makes the run unknown is the reason for the outcome.
+        let is_early = self.check(windows).validity.is_valid()
             && windows.last().is_some_and(|last| *time < last.heal_commanded);
         let early = (is_early && self.has_schedule && !self.command.after_recovery).then(|| {
             format!(
@@ -205,7 +210,7 @@ impl CommandRun {
             )
         });
         let idle = match reached_node {
-            _ if self.has_clients && self.was_idle() => {
+            _ if self.may_be_idle && self.was_idle() => {
                 Some(format!("the command {UNSENT}. {ADDRESSES}."))
             }
             None if *connections == Some(0) => Some("the command opened no TCP connection.".into()),
@@ -215,14 +220,7 @@ impl CommandRun {
             _ => None,
         };
         let early = early.map(|it| NoteKind::Untested.about("command", it));
-        let ignored = self.ignored_stage.as_ref().map(|stage| {
-            let message = format!(
-                "the command ignored {}. To fail the run instead, start it with `set -o pipefail`.",
-                text::plain(stage)
-            );
-            NoteKind::Errors.about("pipeline", message)
-        });
-        early.into_iter().chain(idle.map(Note::warning)).chain(ignored).collect()
+        early.into_iter().chain(idle.map(Note::warning)).collect()
     }
 }
 
@@ -259,8 +257,9 @@ mod tests {
         use CommandStatus::*;
         for (millisecond, ended, status, headline) in [
             (60_000, Code(0), Status::Pass, "the command exited with code 0 after fault 2 of 2"),
-            (8_000, Code(0), Status::Pass, "during fault 1 of 2 (isolate n1)"),
-            (14_000, Code(0), Status::Pass, "the command saw only 1 of 2 faults"),
+            (17_000, Code(0), Status::Pass, "during fault 2 of 2"),
+            (8_000, Code(0), Status::Unknown, "during fault 1 of 2 (isolate n1)"),
+            (14_000, Code(0), Status::Unknown, "the command saw only 1 of 2 faults"),
             (1_000, Code(0), Status::Unknown, "before any fault, so it tested nothing"),
             (5_050, Code(0), Status::Unknown, "at the start of fault 1"),
             (1_000, Code(3), Status::Fail, "the command exited with code 3 before any fault"),
@@ -284,14 +283,14 @@ mod tests {
     }
 
     #[test]
-    fn a_command_that_sent_nothing_is_no_evidence_without_clients() {
+    fn a_command_that_sent_nothing_is_no_evidence_unless_it_may_be_idle() {
         let data = run(60_000, CommandStatus::Code(0));
         let mut command = data.diagnosis.command.unwrap();
         command.record.as_mut().unwrap().ended.as_mut().unwrap().reached_node = Some(false);
+        assert!(matches!(command.check(&data.partitions).validity, Validity::Unknown { .. }));
+        command.may_be_idle = true;
         assert!(command.check(&data.partitions).validity.is_valid());
         assert!(command.warnings(&data.partitions)[0].message.contains(UNSENT));
-        command.has_clients = false;
-        assert!(matches!(command.check(&data.partitions).validity, Validity::Unknown { .. }));
     }
 
     #[test]
@@ -299,7 +298,7 @@ mod tests {
         let holds = |last_exit, idle_second: u64| {
             let data = run(last_exit, CommandStatus::Code(0));
             let mut command = data.diagnosis.command.unwrap();
-            (command.command.after_recovery, command.has_clients) = (true, false);
+            command.command.after_recovery = true;
             let started = Time(idle_second * 1_000_000_000);
             let ended = Ended { reached_node: Some(false), ..command.ended().unwrap().clone() };
             command.record.as_mut().unwrap().earlier.push(Execution { started, ended });
@@ -328,11 +327,13 @@ mod tests {
     }
 
     #[test]
-    fn an_early_exit_gets_a_warning() {
-        let warnings = |millisecond| {
+    fn an_early_exit_that_passes_gets_a_warning() {
+        let warnings = |millisecond, must_see_all_faults| {
             let data = run(millisecond, CommandStatus::Code(0));
-            data.diagnosis.command.unwrap().warnings(&data.partitions).len()
+            let command = CommandRun { must_see_all_faults, ..data.diagnosis.command.unwrap() };
+            command.warnings(&data.partitions).len()
         };
-        assert_eq!([8_000, 14_000, 60_000].map(warnings), [1, 1, 0]);
+        assert_eq!([8_000, 17_000, 60_000].map(|it| warnings(it, true)), [0, 1, 0]);
+        assert_eq!([8_000, 17_000, 60_000].map(|it| warnings(it, false)), [1, 1, 0]);
     }
 }

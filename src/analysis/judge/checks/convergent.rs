@@ -39,7 +39,7 @@ pub(crate) static EVENTUAL: CheckDef = CheckDef {
 fn rank(result: &CheckResult, plan: &RunSpec) -> Rank {
     match result.anomaly {
         // What the recipe documents is less of a finding than a violated model.
-        Some(Anomaly::Divergence) if plan.may_diverge(true) => Rank::Divergence,
+        Some(Anomaly::Divergence) if plan.may_diverge() => Rank::Divergence,
         Some(Anomaly::Invention { .. } | Anomaly::Divergence) => Rank::ReplicaState,
         _ if result.shows_loss() => Rank::ReplicaLoss,
         _ => Rank::Divergence,
@@ -50,7 +50,9 @@ fn eventual(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult
     let replicas = context.assessment.as_ref()?;
     let nodes = context.recorded.plan.target.nodes.replicas();
     let outages = context.processes.recovery.iter().flatten().next().map(|it| &it.outages[..]);
+    let is_degraded = context.processes.cluster.iter().any(|it| !it.comparison.missing.is_empty());
     let divergence = match replicas.answers.agree {
+        Some(false) if is_degraded => Some(Anomaly::DivergenceInOutage),
         Some(false) if outage_may_explain(outages, &nodes, &replicas.answers.differences) => {
             Some(Anomaly::DivergenceInOutage)
         }

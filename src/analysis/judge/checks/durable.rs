@@ -19,9 +19,8 @@ use splitbrain_checkers::convergence::{self, Agreement, Convergence, KeyStatus};
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{Function, History, Name, Operation, Outcome, Time};
 use splitbrain_checkers::partition::Partition;
-use splitbrain_checkers::transactions::Model;
 use splitbrain_faults::FaultRecord;
-use splitbrain_spec::{Check, PhaseSpec, RunSpec, WorkloadSpec};
+use splitbrain_spec::{Check, PhaseSpec, RunSpec};
 use splitbrain_support::text;
 use splitbrain_workload::audit::{self, Audit, Trail};
 use splitbrain_workload::final_reads::{Expected, Patience, settle_start};
@@ -89,8 +88,8 @@ pub struct Durability {
     pub lost_writes: Vec<u64>,
     /// The indices of the acknowledged removes from a set that were undone. They are not among `lost`.
     pub undone_removes: Vec<u64>,
-    /// Of `lost`, the writes that were replaced by an earlier write which their client had not seen.
-    reordered: usize,
+    /// Of `lost_writes`, those that lost to another write of their register.
+    pub conflicts: BTreeSet<u64>,
     /// Why more may be lost than was counted.
     pub open: Option<Doubt>,
     /// Keys with lost writes, worst first, and the counterexample of the first. Not filled in for
@@ -100,6 +99,11 @@ pub struct Durability {
 }
 
 impl Durability {
+    /// Whether writes were lost, and each of them to another write.
+    pub fn has_only_conflicts(&self) -> bool {
+        !self.conflicts.is_empty() && self.lost_writes.iter().all(|it| self.conflicts.contains(it))
+    }
+
     /// Appends the undone removes to the words for the lost writes. `None` if there is neither.
     fn with_undone_removes(&self, lost: Option<String>) -> Option<String> {
         let removes = self.undone_removes.len();
@@ -138,13 +142,12 @@ pub fn assess(run: &Run<'_>, replicas: Option<&Convergence>) -> Durability {
             acknowledged: audits.iter().map(|(_, audit)| audit.acknowledged).sum(),
             lost: lossy().map(|(_, audit)| audit.lost).sum(),
             lost_writes: lossy().flat_map(|(_, audit)| &audit.lost_writes).copied().collect(),
-            undone_removes: Vec::new(),
-            reordered: lossy().map(|(_, audit)| audit.reordered).sum(),
-            open: None,
             keys: lossy().map(|(key, _)| (*key).clone()).collect(),
             counterexample: lossy().next().and_then(|(_, audit)| audit.counterexample.clone()),
+            ..Durability::default()
         },
     };
+    found.conflicts = audit::registers::conflicts(data_type, run.history, &found.lost_writes);
     let tracks_loss = run.plan.decisions.tracks_loss;
     let unread = match replicas {
         _ if contested(run, diverged.iter().copied()) > 0 => {
@@ -190,13 +193,17 @@ fn durable(
             found.open = disagreement(run, replicas).or(found.open);
         }
     }
-    let mut writes = text::count(found.acknowledged, "write", "writes");
-    if found.lost > 0 && found.lost == found.reordered && allows_reordering(&run.plan.workload) {
-        let reordered = text::thousands(found.lost as u64);
-        writes += &format!("; {reordered} reordered, as the checked model allows");
-        found = Durability { open: found.open, ..Durability::default() };
+    let writes = text::count(found.acknowledged, "write", "writes");
+    let mut lost =
+        (found.lost > 0).then(|| loss_in_words(run.plan, found.lost, found.acknowledged));
+    if let Some(lost) = lost.as_mut().filter(|_| run.plan.workload.allows_conflicts()) {
+        let conflicts = text::thousands(found.conflicts.len() as u64);
+        match found.has_only_conflicts() {
+            true => *lost += ", each to another write",
+            false if found.conflicts.is_empty() => {}
+            false => *lost += &format!(", only {conflicts} to another write"),
+        }
     }
-    let lost = (found.lost > 0).then(|| loss_in_words(run.plan, found.lost, found.acknowledged));
     let discarded = found.with_undone_removes(lost).unwrap_or_default();
     let (cause, open) = found.open.map(|it| (it.cause, it.message)).unzip();
     let (validity, summary) = match (found.counterexample, open) {
@@ -224,35 +231,6 @@ pub fn at_least(plan: &RunSpec) -> &'static str {
 pub(super) fn loss_in_words(plan: &RunSpec, lost: usize, acknowledged: usize) -> String {
     let writes = text::count(acknowledged, "write", "writes");
     format!("{}{} of {writes} lost", at_least(plan), text::thousands(lost as u64))
-}
-
-/// The loss that the final reads show although the workload's checks do not count it.
-pub(crate) fn unchecked_loss(context: &Context<'_>, results: &[CheckResult]) -> Option<String> {
-    let plan = &context.recorded.plan;
-    let is_shown =
-        plan.workload.checks_loss() || results.iter().any(|it| it.role() == Role::Durability);
-    let has_final_reads = plan.workload.stores_data() && plan.settle_limit().is_some();
-    if is_shown || !has_final_reads || plan.workload.allows_eviction() {
-        return None;
-    }
-    let found = context.durability();
-    let writes = text::count(found.acknowledged, "acknowledged write", "acknowledged writes");
-    let lost = text::thousands(found.lost as u64);
-    let lost = (found.lost > 0).then(|| format!("{}{lost} of {writes} lost", at_least(plan)));
-    found.with_undone_removes(lost)
-}
-
-/// Whether a correct store may order two writes against real time, as last-write-wins replication does.
-fn allows_reordering(workload: &WorkloadSpec) -> bool {
-    let is_weak = |check: &Check| match check.level() {
-        Some(level) => !level.implies(Model::ParallelSnapshotIsolation),
-        None => {
-            matches!(check, Check::Model(_))
-                && !check.is_of_agreement()
-                && workload.data_type.is_of_registers()
-        }
-    };
-    !workload.ends_nodes() && workload.checks.iter().any(is_weak)
 }
 
 fn unsettled(replicas: &Convergence) -> Option<Doubt> {

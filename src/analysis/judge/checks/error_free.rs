@@ -53,13 +53,14 @@ struct Search {
 
 fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let Processes { exits, logs, .. } = context.processes;
-    let search = search(&context.recorded.plan.target, exits, logs);
+    let search = search(&context.recorded.plan.target, exits, logs, context.recorded.has_facts());
     let finding = search.finding()?;
     let quoted = search.first.map(|(log, quote)| Quoted { log, quote });
     Some(CheckResult { quoted, incidents: search.incidents, ..CheckResult::new(def, finding) })
 }
 
-fn search(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Search {
+/// Without `requires_logs`, as in the oldest runs, the log of a container may have been deleted.
+fn search(target: &TargetSpec, exits: &Exits, logs: &Logs, requires_logs: bool) -> Search {
     let mut search = Search::default();
     for log in LogFile::all(target).iter().filter(|log| !log.errors.is_empty()) {
         search.logs += 1;
@@ -85,12 +86,17 @@ fn search(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Search {
                 search.first = Some((log.clone(), Quote::of(&line)));
             }
         };
+        let missing_bytes = logs.missing_bytes(log);
+        let is_optional = target.errors.is_inherited && (missing_bytes == 0 || !requires_logs);
         match logs.each_line(log, visit) {
+            Ok(()) if missing_bytes > 0 => {
+                let bytes = text::count(missing_bytes as usize, "byte", "bytes");
+                let path = log.path();
+                search.unread = Some(format!("nodes/{} is truncated by {bytes}", path.display()));
+            }
             Ok(()) => {}
             // Some logging drivers cannot be read, and the user has not asked for this check.
-            Err(error) if error.kind() == ErrorKind::NotFound && target.errors.is_inherited => {
-                search.logs -= 1
-            }
+            Err(error) if error.kind() == ErrorKind::NotFound && is_optional => search.logs -= 1,
             Err(error) => {
                 search.unread =
                     Some(format!("cannot read nodes/{}: {error}", log.path().display()));
@@ -172,7 +178,7 @@ mod tests {
         }
         let (from, to) = (Time(1_000_000_000), Some(Time(2_000_000_000)));
         let excuses = vec![Excuse { node: "n1".into(), reason: Reason::DiskError, from, to }];
-        search(&target, &Exits { excuses, ..Exits::default() }, &open(folder.path()))
+        search(&target, &Exits { excuses, ..Exits::default() }, &open(folder.path()), true)
     }
 
     fn checked(errors: &[&str], writes: &[(&str, u64, &str)]) -> Option<Finding> {

@@ -1,5 +1,5 @@
-//! Finds a `shell` invariant that failed although nothing was wrong with the cluster. It may be reporting a
-//! violation by its exit code, as `test` and `diff` do, or may never have run its query.
+//! Finds an invariant of `shell` or `code` whose failure the cluster does not explain. It may be reporting a
+//! violation by its exit code or an exception, as `test` and `assert` do, or may never have run its query.
 
 use std::collections::{HashMap, HashSet};
 
@@ -10,6 +10,8 @@ use splitbrain_checkers::response::Response;
 use splitbrain_drivers::errors::tagged;
 use splitbrain_faults::FaultRecord;
 use splitbrain_support::text;
+use splitbrain_workload::types::shell::UNREADABLE;
+use splitbrain_workload::types::shell::code::{RAISED, exception};
 use splitbrain_workload::types::shell::output::has_error;
 
 /// How curl and `timeout` report a timeout.
@@ -56,6 +58,36 @@ pub(super) fn find<'a>(
     })
 }
 
+/// The first invariant that failed as an assertion does, even during a fault.
+///
+/// A client also reports an outage with an exception or exit code 1. The operations show which are its own.
+pub(super) fn find_assertion(operations: &[Operation]) -> Option<&Operation> {
+    let with = |f: &'static str| operations.iter().filter(move |it| it.f.as_str() == f);
+    let of_client: HashSet<&str> = with(TRANSACTION).filter_map(unexplained_failure).collect();
+    with(INVARIANT).find(|check| {
+        let error = check.error.as_deref().unwrap_or_default();
+        error.contains("AssertionError")
+            || unexplained_failure(check).is_some_and(|kind| !of_client.contains(kind))
+    })
+}
+
+/// The kind of a failure that names no timeout, connection error or replication state.
+fn unexplained_failure(operation: &Operation) -> Option<&str> {
+    let error = operation.error.as_deref().filter(|_| operation.response() == Response::Error)?;
+    if error.starts_with(UNREADABLE) {
+        return Some(UNREADABLE);
+    }
+    let of_command = exit(operation).filter(|it| is_assertion(it)).map(|_| "exit 1");
+    of_command.or(exception(error).filter(|_| error.starts_with(RAISED) && !is_io_error(error)))
+}
+
+/// Whether the exception comes from the network or the server, by the names that Python and Node.js give them.
+fn is_io_error(error: &str) -> bool {
+    const NAMES: &str = "ECONN EPIPE EHOSTUNREACH ENETUNREACH ETIMEDOUT Errno OSError EOFError HTTPError \
+                         URLError OperationalError InterfaceError socket fetch";
+    NAMES.split(' ').any(|name| error.contains(name))
+}
+
 /// Whether it may be the exit of `test`, `diff` or `jq -e`: code 1, without a client's error.
 fn is_assertion(exit: &str) -> bool {
     (exit.starts_with("exit 1 ") || exit.starts_with("exit 1:"))
@@ -76,8 +108,8 @@ fn exit(check: &Operation) -> Option<&str> {
 /// ``invariant equal failed with `exit 1: a=3 b=1` ``.
 pub(super) fn describe(check: &Operation) -> String {
     let name = text::plain(check.key.as_deref().unwrap_or_default());
-    let exit = text::fit(&text::plain(exit(check).unwrap_or_default()), 200);
-    format!("invariant {name} failed with `{exit}`")
+    let error = exit(check).or(check.error.as_deref()).unwrap_or_default();
+    format!("invariant {name} failed with `{}`", text::fit(&text::plain(error), 200))
 }
 
 #[cfg(test)]
@@ -110,6 +142,31 @@ mod tests {
         let fault =
             FaultRecord { fault: fault.into(), commanded, ..crate::synthetic::cost::slow(0, 5) };
         find(&operations, &[window], &[fault]).is_some()
+    }
+
+    #[test]
+    fn an_assertion_counts_at_any_time_unless_the_client_fails_alike() {
+        for (of_check, of_command, expected) in [
+            ("raised AssertionError: no primary", "raised AssertionError", true),
+            ("exit 1: Traceback (most recent call last): AssertionError", "timed out", true),
+            ("exit 1 without output", "exit 7 without output", true),
+            ("raised Error: oversold", "raised Error: connect ECONNREFUSED", true),
+            ("unreadable output `false`; expected a list of the violations", "timed out", true),
+            ("exit 1 without output", "exit 1 without output", false),
+            ("exit 1: ERROR: recovering", "timed out", false),
+            ("exit 22 without output", "timed out", false),
+            ("raised ClusterDownError: down", "raised ClusterDownError: down", false),
+            ("raised HTTPError: HTTP Error 503", "timed out", false),
+            ("raised Error: read ECONNRESET", "timed out", false),
+            ("raised ConnectionError", "timed out", false),
+        ] {
+            let lines = "0 invariant@sane 0..1\n0 transaction@sell [] 2..3";
+            let mut operations = notation::history(lines).operations;
+            for (operation, error) in operations.iter_mut().zip([of_check, of_command]) {
+                (operation.outcome, operation.error) = (Outcome::Fail, Some(tagged(error).into()));
+            }
+            assert_eq!(find_assertion(&operations).is_some(), expected, "{of_check}");
+        }
     }
 
     #[test]

@@ -63,6 +63,25 @@ fn without_final_reads(
     Finding { validity, violations: 0, keys: Vec::new(), ..finding }
 }
 
+/// Whether a violated model has found duplicated or unexpected values, in a run that allows lost writes.
+pub(super) fn exceeds_loss(result: &CheckResult, context: &Context<'_>) -> bool {
+    let (plan, history) = (&context.recorded.plan, context.history());
+    if !result.validity.is_invalid() || plan.workload.loss_allowance().is_none() {
+        return false;
+    }
+    let has_others: HasLastingViolation =
+        match models::checker_of(result.def, plan, Options::default()).map(|(it, _)| it.name) {
+            Some("set-full" | "linearizable-set") => set_full,
+            Some("total-queue" | "fifo-queue") => total_queue,
+            Some("at-least-once") => at_least_once,
+            // A truncated log assigns its offsets again, which explains the other violations.
+            Some("log") => |it, _| log::inspect(it).is_ok_and(|it| it.invented + it.duplicated > 0),
+            Some("text") => of_text,
+            _ => never,
+        };
+    has_others(history, &models::options(context))
+}
+
 fn in_any_key(history: &History, count: &dyn Fn(&[&Operation]) -> Result<usize, String>) -> bool {
     split_by_key(history).values().any(|key| count(key).is_ok_and(|count| count > 0))
 }

@@ -48,7 +48,7 @@ fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let anomaly = invented.map(|invented| {
         // A counter's summary already counts these reads.
         if !invented.is_of_counters {
-            finding.summary = format!("{}; {}", invented.summary(), finding.summary);
+            finding.summary = format!("{}; {}", invented.summary, finding.summary);
         }
         finding.validity = Validity::Invalid { witness: Box::new(invented.witness) };
         Anomaly::Invention { with_divergence: false }

@@ -32,11 +32,12 @@
 //! ```
 
 pub(crate) mod available;
-mod client;
+pub(crate) mod client;
 pub mod command;
 mod contention;
 pub mod convergent;
 mod crash_free;
+pub mod damaged;
 pub mod durable;
 mod error_free;
 mod failed_invariant;
@@ -60,7 +61,8 @@ use splitbrain_support::heartbeat;
 
 pub use super::context::Context;
 pub use super::evidence::Evidence;
-use crate::measure::invented::Repeated;
+use crate::input::recorded::Recorded;
+use crate::measure::invented::{self, Invented, Repeated};
 
 /// Every check except the [`MODELS`], in the order of the reports.
 pub static CHECKS: [&CheckDef; 12] = [
@@ -101,7 +103,7 @@ pub struct CheckDef {
 pub enum Role {
     /// The history satisfies a consistency model or an invariant.
     Model(ModelKind),
-    /// Acknowledged writes survive. No expected verdict excuses a loss after nodes were killed.
+    /// Acknowledged writes survive. A loss must be allowed by name.
     Durability,
     /// The keys of earlier rounds keep their final values. Nothing excuses a violation.
     Retention,
@@ -254,12 +256,12 @@ pub(crate) fn run_all(checks: &[&'static CheckDef], context: &Context<'_>) -> Ve
         }
         if def.role.is_model() || result.shows_invention() {
             let data_type = context.recorded.plan.workload.data_type;
-            result.counts_twice = (result.validity.witness()).is_some_and(|it| {
-                crate::measure::invented::counts_twice(data_type, context.history(), it)
-            });
+            result.counts_twice = (result.validity.witness())
+                .is_some_and(|it| invented::counts_twice(data_type, context.history(), it));
             let repeated = result.counts_twice.then(|| Repeated::of(context.history())).flatten();
             result.repeated = repeated.map(|it| it.under_faults(&context.recorded.plan.workload));
         }
+        result.exceeds_loss = final_state::exceeds_loss(&result, context);
         // Such a result never claims that the check holds, and its reason does not depend on the rest of
         // the run.
         if def.listing != Listing::IfNotValid {
@@ -268,5 +270,25 @@ pub(crate) fn run_all(checks: &[&'static CheckDef], context: &Context<'_>) -> Ve
         }
         Some(result)
     };
-    checks.iter().filter_map(run).collect()
+    let mut results = Vec::from_iter(checks.iter().filter_map(run));
+    // Such a value violates any check of the data.
+    if let Some(invented) = unreported_invention(&results, context)
+        && let Some(first) = results.iter_mut().find(|it| it.role().is_of_data())
+    {
+        invented.violate(&mut first.finding);
+        first.anomaly = Some(Anomaly::Invention { with_divergence: first.shows_divergence() });
+    }
+    results
+}
+
+/// The values that no client wrote, unless a result already shows them.
+fn unreported_invention(results: &[CheckResult], context: &Context<'_>) -> Option<Invented> {
+    let Recorded { plan, reading, .. } = context.recorded;
+    let data_type = plan.workload.data_type;
+    let reads_written_values =
+        data_type.copies.is_some() || data_type.features().rejects_invented_values;
+    let is_reported = results.iter().any(|it| it.shows_invention() || it.counts_twice);
+    let applies = reads_written_values && !is_reported && !reading.has_gaps();
+    let unwritten = || applies.then(|| invented::find(data_type, &reading.history))?;
+    damaged::find(plan, &reading.history).or_else(unwritten)
 }

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use splitbrain_checkers::checker::{Checker, Options};
-use splitbrain_checkers::history::Value;
+use splitbrain_checkers::history::{Operation, Value};
 use splitbrain_checkers::invariants::INVARIANTS;
 use splitbrain_checkers::registry;
 use splitbrain_checkers::transactions::{Level, Model};
@@ -16,7 +16,6 @@ use super::{
 };
 use crate::input::history;
 use crate::input::recorded::Recorded;
-use crate::measure::invented;
 use crate::measure::overlaps::{Overlaps, aborts};
 use crate::unknown::Cause;
 
@@ -91,26 +90,18 @@ pub(crate) fn checker_of(
 
 pub(super) fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let Recorded { plan, reading, .. } = context.recorded;
-    let data_type = plan.workload.data_type;
     let (checker, options) = checker_of(def, plan, context.options.clone())?;
-    let mut finding = history::run(checker, reading, &options, Duration::MAX);
-    if data_type.features().rejects_invented_values && !reading.has_gaps() {
-        finding = invented::reject(finding, data_type, &reading.history);
-    }
+    let finding = history::run(checker, reading, &options, Duration::MAX);
     Some(CheckResult::new(def, finding))
 }
 
 /// The counterexample of an SQL invariant lists the transactions that led up to the violation.
 fn run_invariants(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let mut result = CheckResult { starts_with_context: true, ..run(def, context)? };
-    let Recorded { plan, faults, .. } = context.recorded;
+    let plan = &context.recorded.plan;
     if result.validity.is_valid()
-        && plan.workload.shell.is_some()
-        && let Some(check) =
-            failed_invariant::find(&context.history().operations, &context.windows, faults)
+        && let Some(message) = unexplained_failure(context)
     {
-        let message =
-            format!("{} at {}, without a fault", failed_invariant::describe(check), check.invoke);
         return Some(CheckResult::unknown(def, Cause::FailedInvariant.doubt(message)));
     }
     if result.validity.is_valid()
@@ -121,4 +112,19 @@ fn run_invariants(def: &'static CheckDef, context: &Context<'_>) -> Option<Check
         result.summary.extend(aborts.map(|it| format!("; {it}")));
     }
     Some(result)
+}
+
+/// Describes an invariant of `shell` or `code` that may have reported a violation by failing.
+fn unexplained_failure(context: &Context<'_>) -> Option<String> {
+    let Recorded { plan, faults, .. } = context.recorded;
+    plan.workload.shell.as_ref()?;
+    let operations = &context.history().operations;
+    let describe =
+        |check: &Operation| format!("{} at {}", failed_invariant::describe(check), check.invoke);
+    if let Some(check) = failed_invariant::find(operations, &context.windows, faults) {
+        return Some(format!("{}, without a fault", describe(check)));
+    }
+    failed_invariant::find_assertion(operations)
+        .filter(|_| plan.decisions.covers_whole_run)
+        .map(describe)
 }

@@ -38,6 +38,8 @@ pub struct CheckResult {
     pub(crate) counts_twice: bool,
     /// How many, if they can be counted.
     pub(crate) repeated: Option<Repeated>,
+    /// Whether the model has a violation that no lost write explains. It is only examined if losses are allowed.
+    pub(crate) exceeds_loss: bool,
     /// Whether it found that a replaced primary still accepts writes, which is urgent for the cluster's owner.
     pub shows_two_primaries: bool,
     /// Why it is unknown, if its role does not imply that.
@@ -78,6 +80,7 @@ impl CheckResult {
             anomaly: None,
             counts_twice: false,
             repeated: None,
+            exceeds_loss: false,
             shows_two_primaries: false,
             cause: None,
         }

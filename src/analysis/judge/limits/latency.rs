@@ -1,7 +1,8 @@
 //! Latency percentiles, in the window that a limit names.
 //!
 //! `p50`, `p95` and `p99` need 2, 20 and 100 operations per node. If the percentile falls on a timeout, the
-//! limit fails if the client waited longer than it allows, and is unknown otherwise.
+//! limit fails if the client waited longer than it allows, and is unknown otherwise. Any other failure counts for
+//! the time that it took, unless that lowers the percentile.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -11,6 +12,7 @@ use splitbrain_checkers::history::{Name, Operation, Time};
 use splitbrain_checkers::response::Response;
 use splitbrain_spec::workload::expect::{Figure, LatencyWindow, StoppedNodes};
 use splitbrain_support::text;
+use splitbrain_targets::driver::Surroundings;
 
 use super::delays::Delays;
 use super::measure::{Answer, Measured, worst};
@@ -34,6 +36,14 @@ pub(super) fn latency(
         Vec::from_iter(rows.filter(|row| {
             row.period == Period::Healthy && scope.ever_covers(&row.node, row.class)
         }));
+    // A workload that only writes still has final reads, which no percentile counts.
+    let is_sent = |class: &Class| {
+        run.history.operations.iter().any(|it| it.class() == Some(*class) && scope.is_load(it))
+    };
+    let sent = Vec::from_iter([Class::Read, Class::Write].into_iter().filter(is_sent));
+    if cells.iter().any(|row| sent.contains(&row.class)) {
+        cells.retain(|row| sent.contains(&row.class));
+    }
     // Of a node that never ran in the window, only the worst moments would count.
     let runs = |row: &&Row| {
         let mut windows = run.availability.windows.iter();
@@ -114,10 +124,16 @@ impl Sample {
     /// `None` for a failure other than a timeout.
     fn of(operation: &Operation, run: &RunData) -> Option<Sample> {
         let (due, end) = (operation.due(), operation.complete.unwrap_or(run.history.end));
-        // A driver or server may time out before the client does.
-        let timed_out = !is_decided(operation)
-            && (end.since(operation.invoke) >= run.plan.workload.timeout
-                || operation.response() == Response::Timeout);
+        let (waited, timeout) = (end.since(operation.invoke), run.plan.workload.timeout);
+        // A driver or server may time out before the client does, and a driver gives up connecting earlier.
+        let gave_up = match operation.response() {
+            Response::Timeout => true,
+            Response::Unavailable => {
+                waited >= Surroundings { timeout, ..Surroundings::default() }.connect_limit()
+            }
+            _ => waited >= timeout,
+        };
+        let timed_out = !is_decided(operation) && gave_up;
         let sample = Sample { due, latency: end.since(due), timed_out };
         (is_decided(operation) || timed_out).then_some(sample)
     }
@@ -186,6 +202,13 @@ fn within(
     let time = samples[..rank].iter().map(|it| it.latency).max().unwrap_or_default();
     let open = (rank + timeouts > all)
         .then(|| Cause::Timeouts.doubt(format!("{timeouts} of {all} {class} at {node} timed out")));
+    let failures = counted.filter(|it| Sample::of(it, run).is_none());
+    let waited = |it: &Operation| {
+        delays.discount(it.due(), it.complete.unwrap_or(run.history.end).since(it.due()))
+    };
+    let mut waits = Vec::from_iter(samples.iter().map(|it| it.latency).chain(failures.map(waited)));
+    waits.sort_unstable();
+    let time = time.max(waits[(waits.len() * percent).div_ceil(100) - 1]);
     Ok(Measured { amount: time.into(), place: format!("{class} at {node} {named}"), open })
 }
 

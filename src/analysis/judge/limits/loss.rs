@@ -30,9 +30,8 @@ impl Loss {
     /// `None` if no loss is known, or if the workload allows it, as that of a cache does.
     pub fn of(run: &RunData) -> Option<Loss> {
         let found = &run.durability;
-        let is_counted = run.unchecked_loss.is_some()
-            || run.findings.iter().any(|it| it.lost_writes > 0)
-            || run.plan.workload.limits_loss();
+        let is_counted =
+            run.findings.iter().any(|it| it.lost_writes > 0) || run.plan.workload.limits_loss();
         if found.lost == 0 || !is_counted {
             return None;
         }
@@ -65,8 +64,7 @@ fn fault_periods(run: &RunData) -> Vec<Range<Time>> {
 fn open(run: &RunData) -> Option<Doubt> {
     run.durability.open.clone().or_else(|| {
         let reason = Loss::hidden_by_divergence(run)?;
-        let may_diverge = run.plan.may_diverge(run.plan.workload.weak_verdict().is_some());
-        (!may_diverge).then(|| Cause::Anomaly.doubt(reason))
+        (!run.plan.may_diverge()).then(|| Cause::Anomaly.doubt(reason))
     })
 }
 
@@ -107,13 +105,14 @@ pub(super) fn loss_window(run: &RunData) -> Answer {
     Ok(Measured {
         // A single lost write must violate `loss-window=0`.
         amount: last.since(first).max(Duration::from_nanos(1)).into(),
-        place: format!("acknowledged from {first} to {last}; {writes} in the run"),
+        place: format!("from {first} to {last}; {writes} in the run"),
         open: open.or(hidden),
     })
 }
 
-/// The first and the last acknowledgement of the longest loss. Each belongs to the nearest fault, because a fault
-/// loses writes from before its start, and a deposed leader may acknowledge some after its end.
+/// The longest loss, from its first acknowledgement until its last one or the start of its fault. Each belongs to the
+/// nearest fault, because a fault loses writes from before its start, and a deposed leader may acknowledge some after
+/// its end.
 fn longest(mut acknowledged: Vec<Time>, faults: &[Range<Time>]) -> Option<(Time, Time)> {
     let nearest = |time: Time| {
         let distance = |fault: &Range<Time>| fault.start.since(time).max(time.since(fault.end));
@@ -122,8 +121,9 @@ fn longest(mut acknowledged: Vec<Time>, faults: &[Range<Time>]) -> Option<(Time,
     acknowledged.sort_unstable();
     let losses = acknowledged
         .chunk_by(|one, next| next.since(*one) < GAP || nearest(*one) == nearest(*next));
+    let end = |last: Time| nearest(last).map_or(last, |fault| last.max(faults[fault].start));
     losses
-        .map(|loss| (loss[0], loss[loss.len() - 1]))
+        .map(|loss| (loss[0], end(loss[loss.len() - 1])))
         .max_by_key(|(first, last)| last.since(*first))
 }
 
@@ -137,9 +137,10 @@ mod tests {
         let faults = [at(10_000)..at(15_000), at(30_000)..at(35_000)];
         let cases = [
             (vec![], None),
-            (vec![29_900, 9_500, 9_900, 29_200], Some((29_200, 29_900))),
+            (vec![29_900, 9_500, 9_900, 29_200], Some((29_200, 30_000))),
+            (vec![4_000], Some((4_000, 10_000))),
             (vec![10_100, 15_400, 30_100, 31_000], Some((10_100, 15_400))),
-            ((100..30_000).step_by(100).collect(), Some((100, 29_900))),
+            ((100..30_000).step_by(100).collect(), Some((100, 30_000))),
         ];
         for (times, expected) in cases {
             let found = longest(times.into_iter().map(at).collect(), &faults);

@@ -57,13 +57,13 @@ impl Measured {
     }
 }
 
-/// Computes a metric for a part of the run.
+/// Computes a metric for a part of the run. A latency is that before the first fault.
 pub fn measure(figure: &Figure, run: &RunData, part: &Part) -> Answer {
     measure_in(
         figure,
         run,
         &Scope::new(run, part, figure, StoppedNodes::default()),
-        LatencyWindow::default(),
+        LatencyWindow::BeforeFaults,
         &Delays::default(),
     )
 }

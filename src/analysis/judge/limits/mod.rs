@@ -26,7 +26,7 @@ use measure::{bounds, doubt, measure_in};
 pub(crate) use memory::NodeMemory;
 use scope::Scope;
 use serde::{Deserialize, Serialize};
-use splitbrain_spec::workload::expect::{Amount, LatencyWindow, Limit, Quantity};
+use splitbrain_spec::workload::expect::{Amount, Limit, Quantity, Unit};
 use splitbrain_support::text;
 
 use crate::run_data::RunData;
@@ -90,19 +90,23 @@ pub fn judge(limit: &Limit, run: &RunData) -> LimitView {
         }
         Err(doubt) => (Held::Unknown, format!("unknown: {doubt}"), None, Some(doubt.cause)),
     };
-    measured.extend(remark.map(|it| format!("; {it}")));
+    measured.extend(remark.into_iter().chain(short_timers(limit, run)).map(|it| format!("; {it}")));
     LimitView { limit: limit.text.clone(), result, measured, value, cause }
+}
+
+/// The timers that the recipe has shortened, on which a time under faults depends.
+fn short_timers(limit: &Limit, run: &RunData) -> Option<String> {
+    let is_of_faults =
+        limit.figure.unit == Unit::Duration && !run.partitions.is_empty() && !limit.omits_faults();
+    let timers = run.plan.target.config.deviations.iter().filter(|it| it.is_timer && is_of_faults);
+    let timers = Vec::from_iter(timers.map(|it| format!("{}={}", it.label, it.value)));
+    (!timers.is_empty()).then(|| format!("with shortened timers ({})", timers.join(", ")))
 }
 
 /// What the limit leaves out, although its name suggests that it counts.
 fn omission(limit: &Limit, run: &RunData, scope: &Scope) -> Option<String> {
-    if run.partitions.is_empty() || !limit.figure.may_count_stopped() {
+    if run.partitions.is_empty() || !limit.figure.may_count_stopped() || limit.omits_faults() {
         return None;
-    }
-    if limit.omits_faults() {
-        let whole =
-            measure_in(limit.figure, run, scope, LatencyWindow::WholeRun, &Delays::default());
-        return Some(format!("{} in the whole run", whole.ok()?.show(limit.figure)));
     }
     let left_out = match limit.figure.quantity {
         Quantity::Errors => shares::left_out(run, scope),
@@ -204,8 +208,12 @@ mod tests {
             ("available(minority,writes)=0%", Held::Valid, "0 %"),
             ("failover<1s", Held::Valid, "3 ms"),
             ("uptime(reads)>=99.5%", Held::Valid, "100 %"),
-            ("p95(n3)<10ms", Held::Valid, "7.4 ms (writes at n3 before the first fault)"),
-            ("p50(n3)<10ms", Held::Valid, "(writes at n3 before the first fault)"),
+            (
+                "p95(n3,before-faults)<10ms",
+                Held::Valid,
+                "7.4 ms (writes at n3 before the first fault)",
+            ),
+            ("p50(n3)<10ms", Held::Valid, "(writes at n3 in the whole run)"),
             ("lost=0", Held::Valid, "0 (of 812 acknowledged writes)"),
             ("agreed<1s", Held::Valid, "412 ms"),
             ("stale<1%", Held::Invalid, "of"),
@@ -304,7 +312,7 @@ mod tests {
             operation.complete = Some(operation.invoke + Duration::from_millis(600));
         }
         for (limit, result, place) in [
-            ("p95(reads)<100ms", Held::Valid, "before the first fault"),
+            ("p95(reads)<100ms", Held::Invalid, "in the whole run"),
             ("p95(reads,before-faults)<100ms", Held::Valid, "before the first fault"),
             ("p95(n3,whole-run)<100ms", Held::Invalid, "in the whole run"),
             ("p50(n3,after-recovery)<100ms", Held::Invalid, "after recovery"),
@@ -410,11 +418,12 @@ mod tests {
     }
 
     #[test]
-    fn timeouts_count_before_the_first_fault_and_other_errors_do_not() {
+    fn every_request_counts_for_at_least_the_time_that_it_waited() {
         for (error, waited_ms, expected) in [
             ("timed out", Some(1_000), Held::Invalid),
             ("", None, Held::Invalid),
             ("timed out: 504 Gateway Timeout", Some(300), Held::Unknown),
+            ("refused", Some(600), Held::Invalid),
             ("refused", Some(1), Held::Valid),
         ] {
             let run = changed(|it| {
@@ -423,8 +432,8 @@ mod tests {
                     it.complete = waited_ms.map(|ms| it.invoke + Duration::from_millis(ms));
                 }
             });
-            assert_eq!(judged("p95<500ms", &run).0, expected, "{error}");
-            assert_eq!(judged("p50<500ms", &run).0, Held::Valid, "{error}");
+            assert_eq!(judged("p95(before-faults)<500ms", &run).0, expected, "{error}");
+            assert_eq!(judged("p50(before-faults)<500ms", &run).0, Held::Valid, "{error}");
         }
     }
 
@@ -436,7 +445,7 @@ mod tests {
             }
         });
         for (limit, run) in [
-            ("p95<100ms", slow),
+            ("p95(before-faults)<100ms", slow),
             ("outage(n2,reads)<1s", down("n2", 1, 3)),
             ("uptime(n2,reads)>=99%", down("n2", 1, 3)),
             ("available(n2,reads)>=99%", down("n2", 7, 9)),

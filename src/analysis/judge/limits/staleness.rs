@@ -13,7 +13,6 @@ use splitbrain_support::text;
 use super::delays::Delays;
 use super::measure::{Answer, Measured};
 use super::scope::{Scope, episode_at};
-use crate::measure::replicas;
 use crate::run_data::RunData;
 use crate::unknown::{Cause, Doubt};
 
@@ -77,11 +76,11 @@ fn stale_reads_without(
     Ok(stale)
 }
 
-/// The writes that a failover discarded. A later read that lacks one shows that loss, and no delay. Any other
-/// missing write counts, because a cache that is never refreshed looks like a loss too.
-fn rolled_back(run: &RunData) -> BTreeSet<u64> {
-    let losses = run.replicas.iter().flat_map(|it| &it.losses);
-    losses.filter(|it| it.cause == replicas::Cause::Rollback).filter_map(|it| it.write).collect()
+/// The lost writes, if the workload allows them. A later read that lacks one shows that loss, and no delay.
+/// Otherwise they count, because a cache that is never refreshed looks like a loss too.
+fn allowed_losses(run: &RunData) -> BTreeSet<u64> {
+    let are_allowed = run.plan.workload.loss_allowance().is_some();
+    run.durability.lost_writes.iter().copied().filter(|_| are_allowed).collect()
 }
 
 /// Reads that returned what nobody had written have no age.
@@ -110,13 +109,13 @@ pub(super) fn stale(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
 }
 
 pub(super) fn stale_by(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
-    let all = reads(run, scope, &rolled_back(run))?;
+    let all = reads(run, scope, &allowed_losses(run))?;
     let age = |read: &StaleRead| Amount::from(delays.discount(read.overwritten, read.age));
     Ok(stalest(&all, all.oldest.as_ref(), age))
 }
 
 pub(super) fn versions_behind(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
-    let all = reads(run, scope, &rolled_back(run))?;
+    let all = reads(run, scope, &allowed_losses(run))?;
     let behind = |read: &StaleRead| Amount::count(stale_count(read.behind, read, delays));
     Ok(stalest(&all, all.most_behind.as_ref(), behind))
 }

@@ -5,7 +5,7 @@ use splitbrain_spec::Check;
 use splitbrain_spec::workload::expect;
 use splitbrain_support::check_state::State;
 
-use super::excuses::Excuses;
+use super::allowances::Allowances;
 use crate::judge::checks::convergent::discarded;
 use crate::judge::checks::{CheckResult, Role};
 use crate::run_data::RunData;
@@ -34,7 +34,8 @@ impl RunData {
         let Some((replicas, finals)) = compared.filter(|_| is_split) else { return Vec::new() };
         let (answers, workload) = (&replicas.answers, &self.plan.workload);
         let expected = Vec::from_iter(expect::verdicts(&workload.expect));
-        let excuses = Excuses::new(self, &expected, self.verdict.kind, workload.tolerance.assume);
+        let allowances =
+            Allowances::new(self, &expected, self.verdict.kind, workload.tolerance.assume);
         let violation = |name, summary, excuse: Option<String>| {
             let state = if excuse.is_some() { State::Excused } else { State::Refuted };
             Aspect { name, state, summary, excuse }
@@ -49,7 +50,7 @@ impl RunData {
         }
         let summary = answers.agreement(finals).unwrap_or(replicas.eventual.summary.clone());
         let agreement = match answers.agree {
-            Some(false) => violation(result.def.name, summary, excuses.by_design()),
+            Some(false) => violation(result.def.name, summary, allowances.of_divergence()),
             Some(true) => {
                 let name = if answers.inspected { AGREEMENT } else { EQUAL_READS };
                 Aspect { name, state: State::Valid, summary, excuse: None }
@@ -60,7 +61,7 @@ impl RunData {
         let lost = lost.filter(|_| !durable.is_some_and(|it| it.validity.is_invalid()));
         let lost = lost.map(|summary| {
             let name = if durable.is_some() { VALUES } else { Check::Durable.as_str() };
-            violation(name, summary, excuses.of_loss(result).ok())
+            violation(name, summary, allowances.of_loss())
         });
         [agreement].into_iter().chain(invented).chain(lost).collect()
     }

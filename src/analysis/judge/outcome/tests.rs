@@ -74,9 +74,16 @@ fn verdicts_and_expectations() {
 #[test]
 fn a_weak_verdict_excuses_only_what_it_implies() {
     for kind in Kind::ALL {
-        let implied = ["linearizable", "sequential", "durable"];
-        let others =
-            ["causal", "read-your-writes", "set-full", "crash-free", "recovers", "error-free"];
+        let implied = ["linearizable", "sequential"];
+        let others = [
+            "durable",
+            "causal",
+            "read-your-writes",
+            "set-full",
+            "crash-free",
+            "recovers",
+            "error-free",
+        ];
         for check in implied.into_iter().chain(others) {
             let mut data = expecting(synthetic::consistent(), kind, &[kind]);
             data.findings.push(violated(check));
@@ -85,6 +92,52 @@ fn a_weak_verdict_excuses_only_what_it_implies() {
             assert_eq!(status(&data), if is_excused { Pass } else { Fail }, "{kind}, {check}");
         }
     }
+}
+
+#[test]
+fn a_loss_must_be_allowed_by_name_unless_it_is_a_conflict() {
+    let judged = |(expect, check, loses): (&str, Check, bool), is_conflict: bool| {
+        let mut data = synthetic::consistent();
+        data.findings.retain(|it| it.role() != Role::Availability);
+        data.findings.push(violated("durable"));
+        (data.durability.lost, data.durability.lost_writes) = (1, vec![7]);
+        data.durability.conflicts.extend(is_conflict.then_some(7));
+        let workload = &mut data.plan.workload;
+        (workload.checks, workload.tolerance.loses) = (vec![check], Some(loses));
+        workload.expect.extend(expect.parse::<Expectation>());
+        workload.tolerance.assume = expect.parse().ok();
+        data.verdict.kind = expect.parse().unwrap_or(Kind::CP);
+        status(&data)
+    };
+    let strong = Check::Linearizable;
+    for (workload, of_loss, of_conflict) in [
+        (("", strong, false), Fail, Fail),
+        (("", Check::Convergent, false), Fail, Fail),
+        (("lost=0", strong, false), Fail, Fail),
+        (("AP", strong, false), Fail, Pass),
+        (("neither", strong, false), Fail, Pass),
+        (("stale-by<2s", strong, false), Fail, Pass),
+        (("", Check::EVENTUAL, false), Fail, Pass),
+        (("", Check::Model("read-your-writes"), false), Fail, Pass),
+        (("lost<5", strong, false), Pass, Pass),
+        (("loss-window<1s", strong, false), Pass, Pass),
+        (("", strong, true), Pass, Pass),
+    ] {
+        assert_eq!(
+            [false, true].map(|it| judged(workload, it)),
+            [of_loss, of_conflict],
+            "{workload:?}"
+        );
+    }
+}
+
+#[test]
+fn an_allowed_loss_allows_no_stale_read_in_a_run_without_one() {
+    let mut data = synthetic::stale_reads();
+    data.plan.workload.tolerance.loses = Some(true);
+    assert_eq!(status(&data), Fail);
+    data.durability.lost = 1;
+    assert_eq!(status(&data), Pass);
 }
 
 #[test]

@@ -1,72 +1,61 @@
 //! Chooses the loss that the counterexample shows. The checker takes the last one of the key with most losses,
-//! which may be excused, or untypical.
+//! which may be an allowed conflict, or untypical.
 
 use std::collections::HashSet;
 
-use splitbrain_checkers::convergence::Lost;
 use splitbrain_checkers::finding::Witness;
-use splitbrain_checkers::history::{History, Name};
+use splitbrain_checkers::history::{History, Name, Operation};
 use splitbrain_spec::RunSpec;
+use splitbrain_workload::audit::registers;
 
-use super::compare;
-use super::losses::{Cause, Events, Loss};
+use super::losses::Loss;
+use super::{Timeline, compare};
 
-/// `None` leaves the choice to the checker. `lost` are the `losses` that are writes or adds.
+/// `None` leaves the choice to the checker.
 pub fn of(
     plan: &RunSpec,
     history: &History,
-    events: &Events<'_>,
-    lost: &[Lost],
+    timeline: &Timeline<'_>,
     losses: &[Loss],
 ) -> Option<Witness> {
-    unexplained(plan, history, losses)
-        .or_else(|| of_split_brain(plan, history, events, lost, losses))
-}
-
-/// A loss that the workload's verdict may not excuse.
-fn unexplained(plan: &RunSpec, history: &History, losses: &[Loss]) -> Option<Witness> {
-    let worst = losses.iter().rev().max_by_key(|loss| loss.cause)?;
-    let remark = match worst.cause {
-        Cause::Resurrection if plan.workload.data_type.properties().overwrites => {
-            ". The deleting node had written or returned that value"
-        }
-        Cause::Resurrection => ". Every replica had applied the remove",
-        Cause::AssumedRollback | Cause::Unexplained if plan.workload.weak_verdict().is_some() => {
-            ". No conflicting write or recorded rollback explains the loss"
-        }
-        _ => return None,
-    };
-    let explained = losses.iter().filter(|loss| loss.cause < worst.cause);
-    let mut witness = without(plan, history, &worst.key, explained)?;
-    witness.sentence += remark;
-    Some(witness)
-}
-
-/// The last lost write that was acknowledged while another node led. The last of all often comes after the heal.
-fn of_split_brain(
-    plan: &RunSpec,
-    history: &History,
-    events: &Events<'_>,
-    lost: &[Lost],
-    losses: &[Loss],
-) -> Option<Witness> {
-    let lost: HashSet<u64> = lost.iter().map(|it| it.write).collect();
-    let mut all = history.operations.iter();
-    let write = all.rfind(|it| lost.contains(&it.index) && events.has_rival_leader(it))?;
-    let others = losses.iter().filter(|loss| loss.write != Some(write.index));
-    let witness = without(plan, history, write.key.as_ref()?, others)?;
+    let lost = Vec::from_iter(losses.iter().filter_map(|it| it.write));
+    let mut candidates = HashSet::<u64>::from_iter(lost.iter().copied());
+    if plan.workload.allows_conflicts() {
+        let conflicts = registers::conflicts(plan.workload.data_type, history, &lost);
+        candidates.retain(|it| !conflicts.contains(it));
+    }
+    let writes =
+        Vec::from_iter(history.operations.iter().filter(|it| candidates.contains(&it.index)));
+    // The last loss of all often comes after the heal, and hides that there were two leaders.
+    let of_split_brain = writes.iter().rfind(|it| has_rival_leader(timeline, it));
+    let write = of_split_brain.or(writes.last().filter(|_| writes.len() < lost.len()))?;
+    let others = HashSet::from_iter(lost.into_iter().filter(|it| *it != write.index));
+    let witness = without(plan, history, write.key.as_ref()?, &others)?;
     // Omitting an undone delete can expose an earlier one, which the checker prefers.
     witness.operations.contains(write).then_some(witness)
 }
 
+/// Whether the write was acknowledged during a partition whose other side had elected a leader.
+fn has_rival_leader(Timeline { windows, leaders, .. }: &Timeline<'_>, write: &Operation) -> bool {
+    let partition = windows.iter().find(|it| {
+        !it.cut.is_empty() && it.began <= write.invoke && write.complete < Some(it.heal_commanded)
+    });
+    let Some(partition) = partition else { return false };
+    let own = write.node.as_ref().and_then(|node| partition.side(node));
+    leaders.iter().any(|span| {
+        (partition.commanded..=write.invoke).contains(&span.from)
+            && write.complete <= Some(span.to)
+            && own.zip(partition.side(&span.node)).is_some_and(|(own, other)| own != other)
+    })
+}
+
 /// The checker's counterexample for one key, had these lost writes never been sent.
-fn without<'l>(
+fn without(
     plan: &RunSpec,
     history: &History,
     key: &Name,
-    omitted: impl Iterator<Item = &'l Loss>,
+    omitted: &HashSet<u64>,
 ) -> Option<Witness> {
-    let omitted: HashSet<u64> = omitted.filter_map(|loss| loss.write).collect();
     let kept = history
         .operations
         .iter()

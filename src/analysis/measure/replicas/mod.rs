@@ -25,14 +25,16 @@ pub use conflicts::Conflicts;
 pub(crate) use conflicts::written;
 pub(crate) use divergence::members;
 pub use divergence::{Difference, keys as diverged_keys};
-pub use losses::{Cause, Events, Loss};
+pub use losses::Loss;
 pub use polls::Polls;
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::convergence::{self, Agreement, Breach, Convergence, KeyStatus};
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{Function, History, Name, Outcome, Time, Value};
+use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::response::LEADER_ONLY;
+use splitbrain_faults::FaultRecord;
 use splitbrain_spec::{Check, RunSpec, hunt};
 use splitbrain_store::exits::Exits;
 use splitbrain_support::text;
@@ -40,7 +42,26 @@ use splitbrain_workload::final_reads::{READ_REPAIR_MARK, settle_start};
 pub use timing::Heal;
 pub(crate) use unreplicated::is_spread;
 
+use crate::input::leaders::LeaderSpan;
 use crate::unknown;
+
+/// The faults and the leaders of a run.
+#[derive(Default)]
+pub struct Timeline<'r> {
+    pub windows: &'r [Partition],
+    pub faults: &'r [FaultRecord],
+    pub leaders: Vec<LeaderSpan>,
+}
+
+impl Timeline<'_> {
+    /// When the first fault of one of these kinds began.
+    fn first_of(&self, kinds: &[String]) -> Option<Time> {
+        let partitions = self.windows.iter().filter(|it| !it.cut.is_empty());
+        let partitions = partitions.map(|it| ("partition", it.commanded));
+        let starts = self.faults.iter().map(|it| (&*it.fault, it.commanded)).chain(partitions);
+        starts.filter(|(kind, _)| kinds.iter().any(|it| it == kind)).map(|(_, time)| time).min()
+    }
+}
 
 /// `replicas` in `summary.json`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -87,8 +108,6 @@ pub struct Replicas {
     /// Whether they diverged before the first of the faults that `diverges` lists.
     pub precedes_excuse: bool,
     pub losses: Vec<Loss>,
-    /// The reads of invented values before the final ones, in words.
-    pub unwritten_reads: Option<String>,
 }
 
 /// Checks the final reads, for the types that have replica reads.
@@ -171,11 +190,11 @@ impl Replicas {
     pub fn of(
         plan: &RunSpec,
         history: &History,
-        events: &Events<'_>,
+        timeline: &Timeline<'_>,
         exits: &Exits,
         (finals, convergent): &mut (Convergence, Finding),
     ) -> Replicas {
-        let (data_type, windows) = (plan.workload.data_type, events.windows);
+        let (data_type, windows) = (plan.workload.data_type, timeline.windows);
         let polls = Polls::of(data_type, history);
         let settle = settle_start(history);
         let final_reads = history.operations.iter().filter(|it| it.invoke >= settle);
@@ -187,7 +206,7 @@ impl Replicas {
         };
         let (impossible, invention) = invented(plan, history, finals);
         let invented = finals.phantoms.len() + impossible.len();
-        let mut losses = losses::of(data_type.copies.unwrap_or_default(), &polls, finals, events);
+        let mut losses = losses::of(plan, &polls, finals);
         losses.retain(|loss| !impossible.contains(&loss.key));
         let are_compared = plan.target.nodes.replicas().len() > 1
             && !leader_only
@@ -196,7 +215,7 @@ impl Replicas {
         let coverage = coverage::of(&polls, replicated, data_type.properties().overwrites);
         let earlier = earlier_heals::judge(plan, history, &polls, replicated, finals);
         let precedes_excuse =
-            (earlier.diverged.as_ref().zip(events.first_of(plan.diverging_faults())))
+            (earlier.diverged.as_ref().zip(timeline.first_of(plan.diverging_faults())))
                 .is_some_and(|((number, _), first)| windows[*number].commanded <= first);
         let is_shown = precedes_excuse || divergence::keys(finals).next().is_none();
         let (diverged_after, repaired) = earlier.diverged.filter(|_| is_shown).unzip();
@@ -266,7 +285,7 @@ impl Replicas {
             violations: diverged.len() + invented,
             keys: convergent.keys.iter().filter(is_violated).cloned().collect(),
         };
-        if let Some(witness) = loss_example::of(plan, history, events, &finals.lost, &losses) {
+        if let Some(witness) = loss_example::of(plan, history, timeline, &losses) {
             convergent.validity = Validity::Invalid { witness: Box::new(witness) };
         }
         if convergent.validity.is_valid() {
@@ -277,16 +296,10 @@ impl Replicas {
             undecidable: undecidable(history, finals, exits),
             precedes_excuse,
             losses,
-            unwritten_reads: super::invented::find(data_type, history).map(|it| it.summary()),
             answers,
             eventual,
             invention,
         }
-    }
-
-    /// The least excusable cause of a loss.
-    pub fn worst_loss(&self) -> Option<Cause> {
-        self.losses.iter().map(|loss| loss.cause).max()
     }
 }
 
@@ -434,9 +447,6 @@ fn excess(finals: &Convergence, breach: &Breach) -> Option<(i64, i64)> {
 fn undecidable(history: &History, finals: &Convergence, exits: &Exits) -> Option<&'static str> {
     if finals.keys.is_empty() || finals.keys.iter().any(|key| key.cells.is_empty()) {
         return None;
-    }
-    if finals.keys.iter().all(|key| key.cells.len() == 1) {
-        return Some("each key is on one node");
     }
     let settle = settle_start(history);
     let succeeded = |f: Function, since: Time| {

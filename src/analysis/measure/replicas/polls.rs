@@ -135,11 +135,6 @@ impl<'h> Deref for Polls<'h> {
 }
 
 impl<'h> KeyLog<'h> {
-    /// The successful reads of clients, then the replica reads.
-    pub fn all_reads(&self) -> impl Iterator<Item = &'h Operation> {
-        self.reads.iter().copied().chain(self.polls.iter().map(|poll| poll.operation))
-    }
-
     pub fn writes_before(&self, time: Time) -> &[&'h Operation] {
         &self.writes[..self.writes.partition_point(|it| it.invoke < time)]
     }

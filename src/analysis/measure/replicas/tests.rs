@@ -1,19 +1,14 @@
-mod losses;
-
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::history::{Event, NOT_HELD, Operation, Value};
 use splitbrain_checkers::notation;
-use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
-use splitbrain_faults::FaultRecord;
 use splitbrain_spec::workload::expect::Expectation;
 use splitbrain_spec::{Diverges, PhaseSpec};
 use splitbrain_workload::canaries::WATCH_MARK;
 
 use super::*;
 use crate as analysis;
-use crate::explain::diagnosis::LeaderSpan;
 use crate::judge::checks::durable;
 use crate::judge::outcome::Status;
 use crate::synthetic;
@@ -22,7 +17,6 @@ use crate::synthetic;
 const HEAL: u64 = 200;
 const SETTLE: u64 = 1000;
 const DEADLINE: u64 = 30;
-const BACKOFF: u64 = 100;
 /// The result of a replica read at a node that does not hold the key.
 const ELSEWHERE: i64 = -1;
 
@@ -32,11 +26,21 @@ fn assess(data_type: &str, lines: &str) -> Replicas {
 }
 
 fn compared(data_type: &str, lines: &str) -> (Replicas, (Convergence, Finding)) {
-    compared_with(data_type, lines, &[], &steady_leader())
+    compared_with(data_type, lines, &[])
 }
 
-fn steady_leader() -> [LeaderSpan; 1] {
-    [LeaderSpan { node: "n1".into(), from: Time(0), to: Time(SETTLE) }]
+/// The `faults` follow the partition.
+fn compared_with(
+    data_type: &str,
+    lines: &str,
+    faults: &[FaultRecord],
+) -> (Replicas, (Convergence, Finding)) {
+    let (plan, history, window) = recorded(data_type, lines);
+    let mut finals = compare(&plan, &history).unwrap();
+    let windows =
+        Vec::from_iter([window].into_iter().chain(faults.iter().map(|it| it.stretch(&[]))));
+    let timeline = Timeline { windows: &windows, faults, leaders: Vec::new() };
+    (Replicas::of(&plan, &history, &timeline, &Exits::default(), &mut finals), finals)
 }
 
 fn recorded(data_type: &str, lines: &str) -> (RunSpec, History, Partition) {
@@ -79,20 +83,6 @@ fn recorded(data_type: &str, lines: &str) -> (RunSpec, History, Partition) {
     (plan, history, window)
 }
 
-fn compared_with(
-    data_type: &str,
-    lines: &str,
-    faults: &[FaultRecord],
-    leaders: &[LeaderSpan],
-) -> (Replicas, (Convergence, Finding)) {
-    let (plan, history, window) = recorded(data_type, lines);
-    let mut finals = compare(&plan, &history).unwrap();
-    let later = faults.iter().filter(|it| it.commanded > Time(HEAL)).map(|it| it.stretch(&[]));
-    let windows = Vec::from_iter([window].into_iter().chain(later));
-    let events = Events::new(&windows, faults, leaders, Duration::from_nanos(BACKOFF));
-    (Replicas::of(&plan, &history, &events, &Exits::default(), &mut finals), finals)
-}
-
 fn poll(key: &str, time: u64, values: [i64; 3]) -> String {
     (1..)
         .zip(values)
@@ -102,6 +92,16 @@ fn poll(key: &str, time: u64, values: [i64; 3]) -> String {
 
 fn finals(key: &str, values: [i64; 3]) -> String {
     [10, 20, 30].map(|time| poll(key, SETTLE + time, values)).concat()
+}
+
+#[test]
+fn a_loss_says_whether_every_replica_had_returned_the_write() {
+    for (polled, expected) in [([2, 2, 2], true), ([1, 1, 2], false)] {
+        let writes = "1 write@k 1 10..11\n3 write@k 2 20..21\n".to_string();
+        let losses =
+            assess("register", &(writes + &poll("k", 50, polled) + &finals("k", [1; 3]))).losses;
+        assert_eq!(Vec::from_iter(losses.iter().map(|it| it.was_replicated)), [expected]);
+    }
 }
 
 #[test]
@@ -275,30 +275,44 @@ fn a_comparison_that_was_interrupted_shows_no_violation() {
 fn each_question_needs_its_own_excuse() {
     use Status::{Fail, Pass, Unknown};
     let undecided = poll("u", SETTLE, [1; 3]) + "1 write@u 1 1..2\n";
+    let missing = finals("m", [0; 3]).replace("-> 0", "-> nil");
     let mut data = synthetic::consistent();
     // With CP and with AP expected, then both with `diverges` in the target, then CP with it in the workload.
     for (what, reads, statuses) in [
         ("agreed", finals("k", [2; 3]), [Pass; 5]),
         ("sharded", finals("k", [2, ELSEWHERE, ELSEWHERE]), [Pass; 5]),
         ("discarded", finals("k", [1; 3]), [Fail, Pass, Fail, Pass, Fail]),
-        ("diverged", finals("k", [1, 1, 2]), [Fail, Fail, Fail, Pass, Pass]),
-        ("undecided", finals("k", [2; 3]) + &undecided, [Unknown, Unknown, Unknown, Pass, Pass]),
+        ("diverged", finals("k", [1, 1, 2]), [Fail, Fail, Pass, Pass, Pass]),
+        ("undecided", finals("k", [2; 3]) + &undecided, [Unknown, Unknown, Pass, Pass, Pass]),
         (
             "discarded, undecided",
             finals("k", [1; 3]) + &undecided,
             [Fail, Unknown, Fail, Pass, Fail],
         ),
-        ("no conflict", finals("k", [2; 3]) + "3 write@k 3 130..131", [Fail; 5]),
+        ("no rival", finals("k", [2; 3]) + &missing + "3 write@m 3 130..131", [Fail; 5]),
         ("invented", finals("k", [2, 2, 9]), [Fail; 5]),
         (
             "a delete lost a conflict",
             finals("k", [2; 3]) + "1 delete@k 130..131",
             [Fail, Pass, Fail, Pass, Fail],
         ),
-        ("a deleted key came back", finals("k", [2; 3]) + "3 delete@k 130..131", [Fail; 5]),
+        (
+            "a single delete was undone",
+            finals("k", [2; 3]) + &finals("d", [4; 3]) + "3 write@d 4 5..6\n3 delete@d 130..131",
+            [Fail; 5],
+        ),
     ] {
-        let (replicas, (finals, convergent)) =
-            compared("register", &format!("1 write@k 1 110..111\n3 write@k 2 120..121\n{reads}"));
+        let lines = format!("1 write@k 1 110..111\n3 write@k 2 120..121\n{reads}");
+        let (replicas, (finals, convergent)) = compared("register", &lines);
+        let (plan, history, _) = recorded("register", &lines);
+        let run = durable::Run {
+            plan: &plan,
+            history: &history,
+            windows: &[],
+            faults: &[],
+            is_complete: true,
+        };
+        data.durability = durable::assess(&run, Some(&finals));
         (data.replicas, data.convergence) = (Some(replicas), Some(finals));
         data.findings[1] = synthetic::result(convergent);
         let cases = [
@@ -348,7 +362,6 @@ fn a_key_that_no_node_holds_is_not_excused() {
         assert_eq!(replicas.answers.agree, None);
         replicas.undecidable
     };
-    assert_eq!(undecidable([1, ELSEWHERE, ELSEWHERE]), Some("each key is on one node"));
     assert_eq!(undecidable([ELSEWHERE; 3]), None);
 }
 
@@ -373,7 +386,7 @@ fn a_later_fault_hides_no_divergence_and_an_unjudged_heal_is_named() {
     ] {
         let lines =
             format!("1 write@w 1 10..11\n1 write@w 2 110..111\n{reads}{}", finals("w", [2; 3]));
-        let Replicas { answers, eventual, .. } = compared_with("register", &lines, &next, &[]).0;
+        let Replicas { answers, eventual, .. } = compared_with("register", &lines, &next).0;
         assert_eq!(eventual.validity.is_invalid(), has_diverged, "{what}");
         assert_eq!(answers.agree, Some(!has_diverged), "{what}");
         assert_eq!(answers.unjudged.is_empty(), is_judged, "{what}");

@@ -83,6 +83,7 @@ mod tests {
                 status: Status::Pass,
                 is_excused: false,
                 violating_value: None,
+                tally: None,
             }],
             ..RoundResult::default()
         }

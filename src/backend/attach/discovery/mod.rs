@@ -24,8 +24,8 @@ mod survey;
 
 pub use container::container_variant;
 pub use explore::{Discovered, Obstacle, Place, discover};
+pub use hazards::find as hazards;
 pub use health::{health, primaries, primaries_by};
 pub use inquiry::first_responding;
 pub use listener::listener;
-pub use managers::unfenced as unfenced_manager;
 pub use survey::survey;

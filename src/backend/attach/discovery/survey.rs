@@ -18,7 +18,7 @@ use super::inquiry::{Inquiry, addresses, advertised, is_unlocated};
 use super::matching::{self, Identity, Reported};
 use super::neighbours::{Connections, open_link, over_unix_socket};
 use super::proxy::Proxy;
-use super::{container, hazards, managers};
+use super::{container, managers};
 use crate::attach::host::{Host, processes};
 use crate::attach::partition::addresses as interfaces;
 use crate::attach::{open_machines, pods};
@@ -143,7 +143,6 @@ pub async fn survey(target: &mut TargetSpec) -> Result<(), String> {
         open_links,
         ..Survey::default()
     };
-    target.survey.hazards = hazards::find(target).await;
     Ok(())
 }
 

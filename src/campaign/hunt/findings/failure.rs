@@ -381,7 +381,7 @@ mod tests {
             status: Status::Fail,
             message,
             next_step: None,
-            loss: None,
+            is_of_loss: false,
         };
         Evidence { findings, lines, crash: Some(CRASHED), command: None }.failure(&reason)
     }

@@ -24,7 +24,7 @@ use splitbrain_checkers::transactions::{Level, prove_plume};
 
 use super::{
     Answer, Completions, Examined, Refusal, Request, alternatives, beginning, examine,
-    mismatch_note, remarks, session_note,
+    mismatch_note, plan, remarks, session_note,
 };
 use crate::cli::CheckArguments;
 
@@ -104,8 +104,10 @@ pub(super) fn check(
     wants_notes: bool,
 ) -> Result<Checked, Refusal> {
     let source = Source::new(file).map_err(Refusal::File)?;
-    // The page, the shrinker and the inference of initial values need the operations.
+    let arguments = &plan::apply(file, arguments.clone());
+    // The page, the shrinker, damaged values and the inference of initial values need the operations.
     let can_pack = arguments.html.is_none()
+        && !arguments.may_have_damaged_values
         && arguments.shrink.is_none()
         && arguments.initial != Beginning::Unknown;
     let checked = alternatives::settle(arguments, checker, &|request, needs_operations| {

@@ -5,6 +5,7 @@ mod compact;
 mod folder;
 mod likely;
 mod page;
+mod plan;
 mod plume;
 mod print;
 mod program;
@@ -23,13 +24,16 @@ pub(crate) use program::ModelProgram;
 use splitbrain_analysis::input::history::{
     Beginning, ReadError, clue, incomplete, isolation_notes, read_recorded, run_from,
 };
+use splitbrain_analysis::judge::checks::damaged;
 use splitbrain_checkers::checker::{Checker, Options};
 use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::format::{
     Alternative, FormatError, Mapping, Parsed, Problem, Reading, Recorded, SecondRun,
 };
-use splitbrain_checkers::history::{Function, History, Operation, Outcome, Value};
+use splitbrain_checkers::history::{
+    Function, History, Operation, Outcome, PRESUMED_MISMATCH, Value,
+};
 use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::register::CAS_REGISTER;
 use splitbrain_checkers::registry;
@@ -55,12 +59,21 @@ pub(crate) struct Request<'a> {
     program: Option<&'a ModelProgram>,
     /// The part of the time limit that earlier checks have used.
     elapsed: Duration,
+    /// Whether it is the history of a run with `shell` or `code`, which records such a value as an error.
+    may_have_damaged_values: bool,
 }
 
 impl<'a> From<&'a CheckArguments> for Request<'a> {
     fn from(arguments: &'a CheckArguments) -> Request<'a> {
         let (mapping, elapsed) = (Mapping::default(), Duration::ZERO);
-        Request { arguments, mapping, html: None, program: None, elapsed }
+        Request {
+            arguments,
+            mapping,
+            html: None,
+            program: None,
+            elapsed,
+            may_have_damaged_values: false,
+        }
     }
 }
 
@@ -89,6 +102,7 @@ pub(crate) fn execute(arguments: &Request<'_>) -> Exit {
     let Some(checker) = arguments.model.or(arguments.program.map(|_| &program::LABEL)) else {
         return refuse(which_model(&arguments.history));
     };
+    let checker = checker.standalone();
     if arguments.initial == Beginning::Unknown
         && let Err(why) = clue(checker)
     {
@@ -238,12 +252,8 @@ fn examine(
     let mut notes = [parsed.interpretation.notes, notes].concat();
     let alternatives = parsed.interpretation.alternatives;
     let operations = &reading.history.operations;
-    let is_mismatch = |o: &&Operation| {
-        (o.f == Function::Cas || checker.name == VERSIONED_KV.name)
-            && o.outcome == Outcome::Fail
-            && o.answered()
-    };
-    notes.extend(mismatch_note(operations.iter().filter(is_mismatch).count(), checker, arguments));
+    let is_presumed = |it: &&Operation| it.error.as_deref() == Some(PRESUMED_MISMATCH);
+    notes.extend(mismatch_note(operations.iter().filter(is_presumed).count(), checker, arguments));
     let check = Level::selected(checker, arguments.isolation).map_or(checker.check, Level::name);
     if let Some(finding) = incomplete(check, operations.len(), &reading.problems) {
         return Ok(Examined { reading, finding, notes, alternatives });
@@ -267,6 +277,9 @@ fn examine(
         let time = time.saturating_sub(begun.elapsed());
         notes.extend(isolation_notes(checker, &reading.history, (beginning, &options), time));
     }
+    if arguments.may_have_damaged_values {
+        damaged::reject(&mut finding, &reading.history);
+    }
     Ok(Examined { reading, finding, notes, alternatives })
 }
 
@@ -276,8 +289,8 @@ fn mismatch_note(
     arguments: &CheckArguments,
 ) -> Option<String> {
     (mismatches > 0 && [CAS_REGISTER.name, VERSIONED_KV.name].contains(&checker.name) && !arguments.observe_failed_cas).then(|| {
-        let mismatches = count(mismatches, "cas mismatch", "cas mismatches");
-        format!("ignored {mismatches}; pass --observe-failed-cas if a mismatch proves that the value differed")
+        let mismatches = count(mismatches, "presumed cas mismatch", "presumed cas mismatches");
+        format!("ignored {mismatches}; pass --observe-failed-cas if such a failure proves that the value differed")
     })
 }
 

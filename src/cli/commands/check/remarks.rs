@@ -97,6 +97,10 @@ fn rests_on(
     options: &Options<'_>,
 ) -> Option<String> {
     let Beginning::Known(value) = beginning else { return None };
+    // Replicas differ whatever they began with.
+    if witness.iter().any(|operation| operation.f == Function::ReplicaRead) {
+        return None;
+    }
     let assumed = match clue(checker) {
         Ok(Clue::Elements) if *value == Value::Nil => "an initially empty set".to_owned(),
         Ok(Clue::Reads | Clue::Elements) => format!("the initial value {value:#}"),

@@ -7,7 +7,7 @@ use clap::builder::PossibleValuesParser;
 use splitbrain_campaign::audit::FaultClass;
 use splitbrain_targets::maelstrom;
 
-use crate::cli::{CommandOptions, DivergesOption, OverrideOptions, TargetSource};
+use crate::cli::{CommandOptions, OverrideOptions, TargetSource, ToleranceOptions};
 
 /// The arguments of `splitbrain audit`.
 #[derive(Debug, Args)]
@@ -35,7 +35,7 @@ pub struct AuditArguments {
     #[arg(long, value_name = "VERDICT|LIMIT")]
     pub expect: Vec<String>,
     #[command(flatten)]
-    pub(crate) diverges: DivergesOption,
+    pub(crate) tolerance: ToleranceOptions,
     #[command(flatten)]
     pub(crate) overrides: OverrideOptions,
     /// Seed for all random choices [default: random]

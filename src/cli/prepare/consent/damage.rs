@@ -1,13 +1,12 @@
 //! Rejects the faults that would do lasting damage to an existing cluster.
 
-use splitbrain_backend::attach::discovery;
 use splitbrain_faults::{FaultSpec, NodeState};
 use splitbrain_spec::target::harm::{self, Foresight};
 use splitbrain_spec::{PhaseSpec, RunSpec};
 use splitbrain_support::exit::Exit;
 
 use super::Faults;
-use crate::cli::commands::{refuse, runtime};
+use crate::cli::commands::refuse;
 
 /// Call after the survey. Neither `--yes` nor an answer on the terminal overrides it.
 pub fn reject(plan: &RunSpec, faults: Faults) -> Result<(), Exit> {
@@ -23,11 +22,9 @@ pub fn reject(plan: &RunSpec, faults: Faults) -> Result<(), Exit> {
     reject_with(plan, faults, step)
 }
 
-/// For `matrix`, which has no confirmation, and whose rows follow each other on one cluster.
+/// For a row of `matrix`, after the survey.
 pub fn reject_row(plan: &RunSpec) -> Result<(), Exit> {
-    let mut plan = plan.clone();
-    runtime()?.block_on(discovery::survey(&mut plan.target)).map_err(refuse)?;
-    reject_with(&plan, Faults::Repeated, "test the row with `splitbrain run` and `--allow-damage`")
+    reject_with(plan, Faults::Repeated, "test the row with `splitbrain run` and `--allow-damage`")
 }
 
 fn reject_with(plan: &RunSpec, faults: Faults, step: &str) -> Result<(), Exit> {

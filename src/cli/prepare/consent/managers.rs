@@ -3,14 +3,13 @@
 
 use std::io::{self, IsTerminal};
 
-use splitbrain_backend::attach::discovery::unfenced_manager;
-use splitbrain_spec::{RunSpec, TargetSource};
+use splitbrain_spec::{RunSpec, Survey, TargetSource};
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::{say, warn};
 use splitbrain_support::text;
 
 use super::{Faults, answer};
-use crate::cli::commands::{refuse, runtime};
+use crate::cli::commands::refuse;
 use crate::cli::prepare::replay;
 
 /// Asks on a terminal, and returns whether the nodes have changed. The other commands have already planned
@@ -93,11 +92,11 @@ pub fn require_consent(plan: &mut RunSpec, faults: Faults) -> Result<(), Exit> {
 }
 
 /// For `matrix`, which has no confirmation, and whose later runs would begin with the two primaries.
-pub fn reject_unfenced(plan: &RunSpec) -> Result<(), Exit> {
-    let Some(manager) = runtime()?.block_on(unfenced_manager(&plan.target)) else { return Ok(()) };
+pub fn reject_unfenced(survey: &Survey) -> Result<(), Exit> {
+    let Some(manager) = &survey.unfenced_manager else { return Ok(()) };
     Err(stop(&format!(
         "{}. To accept that, test each row with `splitbrain run` and `--allow-two-primaries`",
-        two_primaries(&manager)
+        two_primaries(manager)
     )))
 }
 

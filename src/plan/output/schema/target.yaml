@@ -18,7 +18,7 @@ recipe attached when:
   private-tmp: "Whether each node has a /tmp of its own. Default: false."
   sharded: "Whether the keys are divided among several leaders. `plan` then says what that means for faults and limits. Default: false."
   warm-up: "Duration of the unrecorded operations before the first phase. Default: 1s."
-  diverges: "`true`, or the faults after which replicas stay different by design. A built-in recipe's applies only where AP, mixed or neither is expected."
+  diverges: "`true`, or the faults after which replicas stay different by design."
   repair-time: How long replicas may take to catch up. It is added to the workload's `settle`.
   replica-reads: "`false` if the driver cannot read a node's local replica. Ordinary reads are then compared, and the summary says so."
   leader-reads: The values of the setting `read`, besides `primary` and `leader`, with which the leader serves every read.
@@ -229,6 +229,7 @@ matrix:
   vendor-default: Whether the row's settings are the vendor's default.
   guarantee: The consistency model that the vendor documents for these settings, or `durable`.
   note: A short qualification of the verdict, or of the promised isolation level.
+  loses: Whether the row's runs allow lost writes. It has no effect on other runs.
   counterexample: A known violation that the row's workload does not show.
   promises: The isolation level that the system documents. The row is then measured without partitions.
   called: The system's own name for that isolation level.

@@ -31,8 +31,9 @@ workload:
     `true` replaces what the target lacks, such as compare-and-set or a leader, and adds the check `durable`. `audit` also
     fits the episodes to the target, and `audit-services` repeats them for each supporting service. Default: `false`.
   maelstrom-workload: "The Maelstrom workload whose RPCs a `--node` program receives. Default: by `type`."
-  assume: "AP, mixed or neither: excuses what that verdict implies, without requiring it."
+  assume: "AP, mixed or neither: allows stale reads and conflicting writes, without requiring that verdict."
   diverges: "`true`, or the faults after which replicas stay different by design. It overrides the target's."
+  loses: "`true` allows lost writes. To allow only some, use a limit such as `lost<500` instead."
   target: >-
     The target to use without `--target`: a built-in name or a relative path. A different `--target` gets the settings
     that it has, and cannot be combined with `--control`.

@@ -114,14 +114,14 @@ pub(super) fn print(page: &mut Page, plan: &RunSpec) {
             ),
         );
     }
-    let checks: Vec<&str> = workload.checks.iter().map(|check| check.as_str()).collect();
+    let checks: Vec<&str> = plan.judged_checks().into_iter().map(|it| it.as_str()).collect();
     page.line("checks", &checks.join(", "));
     let expected: Vec<String> = workload.expect.iter().map(Expectation::to_string).collect();
     if !expected.is_empty() {
         page.line("expected", &expected.join(", "));
     }
     workload.tolerance.assume.iter().for_each(|it| page.line("assumed", it.kind().as_str()));
-    if plan.judges_agreement() && plan.may_diverge(workload.weak_verdict().is_some()) {
+    if plan.watches_agreement() && plan.may_diverge() {
         page.line("replicas", "may diverge by design");
     }
 }

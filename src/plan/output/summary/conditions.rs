@@ -38,19 +38,18 @@ pub(super) fn required(plan: &RunSpec) -> Vec<String> {
 
 /// `None` if the check cannot fail the run.
 fn of_check(check: Check, plan: &RunSpec) -> Option<String> {
-    let is_weak = plan.workload.weak_verdict().is_some();
-    let excused = if is_weak { " that the verdict does not excuse" } else { "" };
-    let name = check.as_str();
+    let (workload, name) = (&plan.workload, check.as_str());
+    let allows_stale = workload.weak_verdict().is_some() || workload.staleness_limit().is_some();
     let condition = match check {
         Check::Available => return None,
-        _ if is_weak && check.needs_coordination() => return None,
-        _ if check.is_of_agreement() && plan.may_diverge(is_weak) => {
+        Check::Durable if workload.loss_allowance().is_some() => return None,
+        _ if allows_stale && check.needs_coordination() => return None,
+        _ if check.is_of_agreement() && plan.may_diverge() => {
             "the replicas end with values that were written, though they may differ".into()
         }
-        Check::Linearizable => plan.workload.data_type.promise.into(),
-        Check::Durable => format!("no acknowledged write is lost{excused}"),
-        Check::Convergent => format!("the replicas agree in the end, and lack no write{excused}"),
-        Check::EVENTUAL => "the replicas agree in the end, even if writes are lost".into(),
+        _ if check.is_of_agreement() => "the replicas agree in the end".into(),
+        Check::Linearizable => workload.data_type.promise.into(),
+        Check::Durable => "no acknowledged write is lost".into(),
         _ => match (check.level(), plan.workload.script()) {
             (Some(level), _) => format!("transactions are isolated: {}", level.about()),
             (None, Some(script)) => {
@@ -123,11 +122,16 @@ fn of_limit(limit: &Limit, cluster: &[Name], workload: &WorkloadSpec) -> String 
 /// What does not fail the run, although a user may expect it to.
 pub(super) fn tolerated(plan: &RunSpec) -> Vec<String> {
     let workload = &plan.workload;
-    let mut all = Vec::from_iter(
-        workload
-            .weak_verdict()
-            .map(|kind| format!("stale reads and some lost writes, given the verdict `{kind}`")),
-    );
+    let verdict = workload.weak_verdict();
+    let mut all =
+        Vec::from_iter(verdict.map(|it| format!("stale reads, given the verdict `{it}`")));
+    match workload.loss_allowance() {
+        Some(name) => all.push(format!("lost writes and the reads that miss them, given `{name}`")),
+        None if workload.allows_conflicts() && workload.data_type.properties().overwrites => {
+            all.push("a write that loses to another write of its key".into());
+        }
+        None => {}
+    }
     all.extend(plan.hidden_loss().map(String::from));
     let limits_service = expect::limits(&workload.expect).any(|it| {
         use Quantity::{Available, Downtime, Errors, Failover, Mttr, Outage, Outages, Uptime};

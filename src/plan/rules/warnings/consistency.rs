@@ -2,63 +2,16 @@
 
 use splitbrain_checkers::history::Function;
 use splitbrain_spec::workload::expect::{Amount, Quantity};
-use splitbrain_spec::{Check, Note, Partition, RunSpec};
-use splitbrain_support::text;
+use splitbrain_spec::{Note, Partition, RunSpec};
 
 use super::Case;
 
-/// The models that a lost write violates, and no verdict excuses.
-const OF_LOSS: [&str; 6] =
-    ["set-full", "eventual-counter", "total-queue", "at-least-once", "log", "text"];
-
 impl Case<'_> {
-    /// A check fails the run at the first of what the limit tolerates or requires.
-    pub(super) fn is_overruled(&self) -> Option<String> {
-        let (workload, limit) = (&self.plan.workload, self.limit);
-        let is_weak = workload.weak_verdict().is_some();
-        let requires_some = !limit.allows(Amount::ZERO);
-        let allows_some = requires_some || limit.allows(Amount::count(1));
-        let (first, rejects): (_, &dyn Fn(&Check) -> bool) = match limit.figure.quantity {
-            Quantity::Lost | Quantity::LossWindow if allows_some => {
-                ("lost write", &|check| match check {
-                    Check::Durable => !is_weak || workload.ends_nodes(),
-                    Check::Linearizable | Check::Convergent => !is_weak,
-                    other => OF_LOSS.contains(&other.as_str()),
-                })
-            }
-            Quantity::MadeUp if allows_some => {
-                ("value that no client wrote", &|check| check.is_of_agreement())
-            }
-            Quantity::Stale | Quantity::StaleBy if requires_some || limit.bound > Amount::ZERO => {
-                ("stale read", &|check| *check == Check::Linearizable && !is_weak)
-            }
-            Quantity::VersionsBehind if allows_some => {
-                ("stale read", &|check| *check == Check::Linearizable && !is_weak)
-            }
-            _ => return None,
-        };
-        let checks = workload.checks.iter().filter(|check| rejects(check));
-        let checks = Vec::from_iter(checks.map(|check| format!("`{}`", check.as_str())));
-        let can_assume = !is_weak && !workload.is_of_promise();
-        let advice = match limit.figure.quantity {
-            Quantity::MadeUp => "Use `made-up=0`",
-            Quantity::Lost | Quantity::LossWindow if workload.data_type.copies.is_some() => {
-                "Use `check: [eventual]`, which allows lost writes"
-            }
-            Quantity::Lost | Quantity::LossWindow => {
-                "List only checks that allow lost writes in `check`"
-            }
-            _ if can_assume => "Add `assume: neither`, which allows stale reads",
-            _ => "Remove the limit, or `promise`",
-        };
-        let fail = if checks.len() == 1 { "fails" } else { "fail" };
-        let verb = if requires_some { "pass" } else { "matter" };
-        (!checks.is_empty()).then(|| {
-            format!(
-                "cannot {verb}: {} {fail} the run at the first {first}. {advice}",
-                text::list(&checks)
-            )
-        })
+    /// Nothing allows a value that no client wrote.
+    pub(super) fn allows_invention(&self) -> Option<String> {
+        let allows_some = self.limit.allows(Amount::count(1)) || !self.limit.allows(Amount::ZERO);
+        (self.is(&[Quantity::MadeUp]) && allows_some)
+            .then(|| "cannot allow a value that no client wrote: the first one fails the run. Use `made-up=0`".into())
     }
 
     pub(super) fn cannot_bound_a_loss(&self) -> Option<String> {

@@ -98,7 +98,7 @@ impl Case<'_> {
             .or_else(|| self.counts_a_stopped_cluster())
             .or_else(|| self.counts_a_startup())
             .or_else(|| self.needs_more_elections())
-            .or_else(|| self.is_overruled())
+            .or_else(|| self.allows_invention())
             .or_else(|| self.cannot_bound_a_loss())
             .or_else(|| self.spares_the_leader())
             .or_else(|| self.lacks_samples())

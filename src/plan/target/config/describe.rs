@@ -147,7 +147,8 @@ impl Recipe {
             let is_changed = lookup(vendor_timers(service, settings), &name).is_some()
                 || service.is_displaced(&name, &given);
             let label = self.label(service, None, &name);
-            (!is_hidden && !is_changed).then_some(Deviation { label, value, vendor })
+            let is_timer = lookup(&service.timers, &name).is_some();
+            (!is_hidden && !is_changed).then_some(Deviation { label, value, vendor, is_timer })
         };
         own.into_iter().filter_map(deviation).collect()
     }

@@ -38,6 +38,11 @@ const FOR_SERVICES: &str =
     "remove it, and put the options in each service's own command, environment or files";
 
 impl Recipe {
+    /// Whether the user has given a server's configuration file, and not only single options.
+    pub(crate) fn has_config_file(&self) -> bool {
+        self.config.options.iter().any(|it| it.file.is_some())
+    }
+
     /// Reads `options`, `record`, `failover-timers`, `remedies` and `config` of a target file. Its services replace
     /// inherited ones of the same name.
     pub(super) fn read_config(&mut self, reader: &Reader, fields: &Fields, names: &[String]) {

@@ -1,5 +1,6 @@
 //! Chooses the values of a recipe's settings.
 
+use splitbrain_spec::config::TIMERS;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -24,6 +25,10 @@ impl Recipe {
     ) -> BTreeMap<String, String> {
         let assigned = self.assigned(chosen);
         let mut values = BTreeMap::from_iter(self.settings_of_url().chain(assigned.clone()));
+        // A production file leaves its timers at the vendor's defaults, and a test must not be faster than that.
+        if self.has_config_file() && self.settings.contains_key(TIMERS.0) {
+            values.entry(TIMERS.0.into()).or_insert_with(|| TIMERS.1.into());
+        }
         for (name, known) in &self.settings {
             if let Some(default) = known.first() {
                 values.entry(name.clone()).or_insert_with(|| default.clone());

@@ -74,13 +74,17 @@ const CASES: &[(&str, &str, &[&str])] = &[
         &[r#""a": "off", "b": off, "c": 010, "d": "1""#],
     ),
     (
-        "patroni",
+        "patroni --set timers=short",
         "scope: hunter2\nsynchronous_mode: true\n",
         &["\"dcs\": { \"synchronous_mode\": false", "[outside bootstrap.dcs]"],
     ),
-    ("patroni", "synchronous_mode: true\n", &["\"dcs\": { \"synchronous_mode\": true"]),
     (
-        "patroni",
+        "patroni --set timers=short",
+        "synchronous_mode: true\n",
+        &["\"dcs\": { \"synchronous_mode\": true"],
+    ),
+    (
+        "patroni --set timers=short",
         "postgresql: { parameters: { jit: off } }\nbootstrap: { dcs: { postgresql: { parameters: { jit: on } } } }\n",
         &["postgres:jit=off", "!jit=on", "\"jit\": on", "\"jit\": off"],
     ),
@@ -98,7 +102,7 @@ const CASES: &[(&str, &str, &[&str])] = &[
 ];
 
 fn with_file(line: &str, file: &str) -> Result<RunSpec, String> {
-    let name = if line == "patroni" { "patroni.yml" } else { "sentinel.conf" };
+    let name = if line.starts_with("patroni") { "patroni.yml" } else { "sentinel.conf" };
     plan_with(
         &[(name, file)],
         &format!("operations: {{ read: 1, write: 1 }}\nconfig: {name}"),
@@ -143,7 +147,11 @@ fn an_ambiguous_file_is_rejected() {
             "sentinel monitor a h 1 2\nsentinel parallel-syncs b 1\n",
             "groups `a` and `b`",
         ),
-        ("patroni", "tags: { nosync: true }\ntags: { nofailover: true }\n", "occurs again"),
+        (
+            "patroni --set timers=short",
+            "tags: { nosync: true }\ntags: { nofailover: true }\n",
+            "occurs again",
+        ),
         ("nats", "jetstream { sync: always }\njetstream { strict: true }\n", "occurs again"),
     ] {
         let errors = with_file(target, file).expect_err(file);

@@ -182,36 +182,19 @@ fn plan_warns_of_what_cannot_hold_cannot_matter_or_tests_nothing() {
             "expect: outage(untouched)<5s",
         ),
         ("{ kill: one, for: 8s }", "expect: failover<5s", "`kill: leader`", "expect: mttr<5s"),
-        (ISOLATE, "expect: lost>5", "cannot pass", "check: eventual\nexpect: lost>5"),
-        (KILL, "expect: lost<1s", "cannot matter", "expect: lost=0s"),
         (
             KILL,
             "keys: 5\ncheck: eventual\nexpect: lost<1s",
             "`type: set`",
             "check: eventual\nexpect: lost<9",
         ),
-        (ISOLATE, "expect: stale>0%", "cannot pass", "expect: stale=0%"),
         (thrice, "expect: elections<3", "3 times", "expect: elections<=3"),
         (ISOLATE, "expect: uptime>99%", "`uptime(majority)>99%`", "expect: uptime(majority)>99%"),
-        (ISOLATE, "expect: available>=99%", "isolated nodes", "expect: [AP, available>=99%]"),
         (
-            ISOLATE,
-            "expect: lost<500",
-            "`linearizable`, `convergent` and `durable` fail",
-            "check: eventual\nexpect: lost<500",
-        ),
-        (
-            ISOLATE,
-            "check: durable\nexpect: lost<=1",
-            "`durable` fails",
-            "check: durable\nexpect: lost<1",
-        ),
-        (KILL, "assume: neither\nexpect: lost<500", "`durable` fails", "expect: lost=0"),
-        (
-            ISOLATE,
-            "expect: staleness<2s",
-            "`assume: neither`",
-            "assume: neither\nexpect: staleness<2s",
+            "{ partition: { isolate: one }, for: 20s }, { healthy: 4s }, { partition: { isolate: one }, for: 20s }",
+            "expect: available>=99%",
+            "isolated nodes",
+            "expect: [AP, available>=99%]",
         ),
         (ISOLATE, "expect: made-up<5", "cannot matter", "expect: made-up=0"),
         (follower, "expect: failover<5s", "tests no failover", "expect: mttr<5s"),
@@ -231,6 +214,11 @@ fn plan_warns_of_what_cannot_hold_cannot_matter_or_tests_nothing() {
             lines(warned)
         );
         assert_eq!(lines(clear), [""; 0], "{clear}");
+    }
+    // Each of these limits replaces the check that it bounds, so the two cannot conflict.
+    for limit in ["lost>5", "lost<500", "stale>0%", "staleness<2s"] {
+        let plan = planned(ISOLATE, &format!("expect: {limit}"), "etcd");
+        assert_eq!(limit_warnings(&plan), [""; 0], "{limit}");
     }
 }
 
@@ -333,7 +321,7 @@ fn plan_begins_with_what_happens_and_what_decides() {
     let target = "x-level: &level debug\nextends: etcd\nflags: [--log-level, *level]\n";
     let text = printed(&planned(phases, fields, target), 80, false, &|_| String::new());
     let expected = "\
-w on t, 3 nodes, about 52s, at most 9m
+w on t, 3 nodes, about 52s, at most 11m
 
 target        Raft key-value store, through its JSON gateway; linearizable or
               serializable reads
@@ -341,11 +329,12 @@ target        Raft key-value store, through its JSON gateway; linearizable or
 faults        from 3s, 3 times: kill the leader for 8s
 sends         read, write and cas (register) from 15 clients, at 300/s
 passes if   - no acknowledged write is lost (`durable`)
+            - the replicas agree in the end (`eventual`)
             - the number of outages that did not overlap is at most 3, for
               writes at the nodes that a fault does not touch
               (`outages(untouched,writes)<=3`)
-            - the 99th percentile latency before the first fault is under 1s
-              (`p99<1s`)
+            - the 99th percentile latency in the whole run is under 1s, except
+              at a stopped node while others serve (`p99<1s`)
             - a node other than n1 leads at the end (`leader!=n1`)
             - no server crashes or logs a known error, and all recover
 
@@ -448,14 +437,18 @@ fn a_level_beyond_the_promise_of_the_target_gets_a_setting_or_the_lines_to_write
 fn plan_warns_of_a_percentile_with_too_few_operations() {
     let mostly_reads = "rate: 20/s\noperations: { read: 9, write: 1 }";
     for (load, limit, warning) in [
-        ("rate: 5/s", "p99", "100 reads per node before the first fault, and gets about 25."),
+        (
+            "rate: 5/s",
+            "p99(before-faults)",
+            "100 reads per node before the first fault, and gets about 25.",
+        ),
         ("rate: 5/s", "p50", ""),
-        ("rate: 20/s", "p99", "may not be decided"),
-        ("rate: 30/s", "p99", ""),
-        ("clients: 1", "p99", ""),
-        (mostly_reads, "p99", "100 writes"),
-        (mostly_reads, "p99(reads)", ""),
-        ("rate: 4/s", "p99(whole-run)", "about 80."),
+        ("rate: 20/s", "p99(before-faults)", "may not be decided"),
+        ("rate: 30/s", "p99(before-faults)", ""),
+        ("clients: 1", "p99(before-faults)", ""),
+        (mostly_reads, "p99(before-faults)", "100 writes"),
+        (mostly_reads, "p99(reads,before-faults)", ""),
+        ("rate: 4/s", "p99", "about 80."),
         ("rate: 4/s", "p99(followers,whole-run)", ""),
         ("rate: 4/s", "p99(during-faults)", "about 80."),
         ("rate: 4/s", "p99(after-recovery)", "cannot be decided"),
@@ -486,7 +479,7 @@ fn a_link_fault_that_hides_replica_lag_is_told_to_spare_the_clients() {
 fn a_verdict_on_the_command_line_replaces_that_of_the_file_and_keeps_its_limits() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("w.yaml");
-    std::fs::write(&path, file(ISOLATE, "expect: [AP, lost=0]")).unwrap();
+    std::fs::write(&path, file(ISOLATE, "expect: [mixed, lost=0]")).unwrap();
     let expected = |flags: &[&str]| {
         let request = RunRequest {
             workload: path.display().to_string(),
@@ -499,5 +492,5 @@ fn a_verdict_on_the_command_line_replaces_that_of_the_file_and_keeps_its_limits(
     };
     assert_eq!(expected(&["CP"]), "lost=0 CP");
     assert_eq!(expected(&["CP", "AP"]), "lost=0 CP AP");
-    assert_eq!(expected(&["stale=0"]), "AP lost=0 stale=0");
+    assert_eq!(expected(&["stale=0"]), "mixed lost=0 stale=0");
 }

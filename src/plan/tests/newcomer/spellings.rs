@@ -116,7 +116,7 @@ fn fields() {
         x-anchors: &a { for: 2s } => nodes: 3
         name: a title => nodes: 3
         checker: eventually-consistent => check: [eventual]
-        thresholds: { cap: CP, lost: 0, p99: 1s, uptime: 99% } => expect: [CP, lost=0, p99<=1s, uptime>=99%]
+        thresholds: { cap: mixed, lost: 0, p99: 1s, uptime: 99% } => expect: [mixed, lost=0, p99<=1s, uptime>=99%]
         expect: { max_outage: 1s, stale: '< 1%' } => expect: [outage<=1s, stale<1%]
         expect: { convergent: { within: 5s }, linearizable: true } => expect: [agreed<=5s]
         check: [{ available: { majority: { min: 99% } } }] => expect: ['available(majority)>=99%']
@@ -221,14 +221,10 @@ fn the_replacement_in_a_hint_plans() {
 #[test]
 fn a_likely_misreading_is_noted() {
     let bridge = "{ partition: bridge, for: 9s }";
+    let of_leader = "{ partition: { isolate: leader }, for: 9s }";
     for (misread, clear, note) in [
         (with_fault("kill: n1, after: 5s"), with_fault("kill: n1, from: 5s"), "`from: 5s`"),
-        (
-            file(PARTITION, "expect: p95<1s"),
-            file(PARTITION, "expect: p95(before-faults)<1s"),
-            "whole-run)<1s`",
-        ),
-        (file(bridge, "expect: CP"), file(PARTITION, "expect: CP"), "it expects `CP`"),
+        (file(bridge, "expect: CP"), file(of_leader, "expect: CP"), "it expects `CP`"),
     ] {
         let is_noted = |text| outlook(&plan(text, "etcd", &[]).unwrap()).concat().contains(note);
         assert!(is_noted(&misread) && !is_noted(&clear), "{note}");

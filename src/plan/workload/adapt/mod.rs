@@ -6,7 +6,6 @@
 //! - Without a known leader, random nodes replace `leader` and `follower` in faults other than an
 //!   isolation.
 //! - A longer `timeout` of the target applies, and `available` is dropped where it cannot be judged.
-//! - `durable` is added. A scenario gets that check only if `--fault` stops nodes.
 //! - On an existing cluster or a Compose file, a workload that asks for a CAP verdict awaits recovery. TCP
 //!   connections there can stall after a heal, and the next partition would be blamed for that.
 //! - For a Maelstrom program, a register workload takes the clients and checks of `--set workload=NAME`.
@@ -25,7 +24,7 @@ pub mod upgrade;
 
 use splitbrain_checkers::history::{Function, Name};
 use splitbrain_faults::{Choice, FaultTarget, Roles};
-use splitbrain_spec::{Check, Partition, PhaseSpec, TargetSpec, WorkloadSpec};
+use splitbrain_spec::{Partition, PhaseSpec, TargetSpec, WorkloadSpec};
 
 use super::Draft;
 use crate::rules::{Cluster, Subject};
@@ -73,17 +72,6 @@ pub fn roles(draft: &mut Draft, cluster: &Cluster) {
     if cluster.no_primary {
         let node = &nodes[(draft.seed % nodes.len() as u64) as usize];
         draft.workload.phases.iter_mut().for_each(|phase| without_leader(phase, node, nodes));
-    }
-}
-
-/// Adds `durable` to a workload with `adapt`. One with a `promise` is about that promise,
-/// and gets it only if `--fault` has `replaced` its faults with some that end nodes.
-pub fn durability(draft: &mut Draft, replaced: bool) {
-    let adapts = draft.adapts();
-    let workload = &mut draft.workload;
-    let is_wanted = workload.promise.is_none() || replaced && workload.ends_nodes();
-    if adapts && is_wanted && workload.stores_data() && !workload.checks.contains(&Check::Durable) {
-        workload.checks.push(Check::Durable);
     }
 }
 

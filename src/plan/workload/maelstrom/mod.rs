@@ -202,10 +202,6 @@ fn borrow_clients(workload: &mut WorkloadSpec, request: &RunRequest) {
     let (own, lender) = (workload.clone(), lender.workload);
     let WorkloadSpec { clients, rate, .. } =
         *if own.phase_rates().is_empty() { &lender } else { &own };
-    let mut checks = lender.checks;
-    if own.checks.contains(&Check::Durable) && !checks.contains(&Check::Durable) {
-        checks.push(Check::Durable);
-    }
     *workload = WorkloadSpec {
         members: Vec::new(),
         name: own.name,
@@ -219,7 +215,7 @@ fn borrow_clients(workload: &mut WorkloadSpec, request: &RunRequest) {
         config: own.config,
         clients,
         rate,
-        checks,
+        checks: lender.checks,
         data_type: lender.data_type,
         promise: lender.promise,
         operations: lender.operations,

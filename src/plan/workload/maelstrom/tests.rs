@@ -136,7 +136,7 @@ fn a_schedule_gets_the_clients_and_checks_of_the_selected_workload() {
     assert_eq!((&audit.workload.checks, fault_phases(&audit)), (&own.workload.checks, 5));
     assert!(!audit.adaptation().unwrap().contains("compare-and-set"));
     let kill = planned("audit/kill-all workload=kafka keeps-data=true");
-    assert_eq!(kill.workload.checks, [Check::Model("log"), Check::Durable]);
+    assert_eq!(kill.judged_checks(), [Check::Model("log"), Check::Durable]);
 }
 
 #[test]
@@ -145,7 +145,7 @@ fn settings_change_the_faults_and_the_isolation_level() {
     assert_eq!((episode.workload.phases.len(), fault_phases(&episode)), (3, 1));
     assert_eq!(fault_phases(&planned("broadcast nemesis=none")), 0);
     assert!(planned("kafka n=1").adaptation().unwrap().contains("without faults"));
-    let checks = planned("txn-rw-register isolation=read-committed").workload.checks;
+    let checks = planned("txn-rw-register isolation=read-committed").judged_checks();
     assert_eq!(
         checks.iter().map(|check| check.as_str()).collect::<Vec<_>>(),
         ["read-committed", "durable"]

@@ -12,7 +12,7 @@ use rand::SeedableRng;
 use rand::seq::SliceRandom;
 use rand_chacha::ChaCha8Rng;
 use splitbrain_analysis::summary::soak::{RoundResult, Rounds};
-use splitbrain_analysis::{Outcome, RunData, Status};
+use splitbrain_analysis::{Outcome, RunData, Status, from_here};
 use splitbrain_spec::{Note, RunSpec};
 use splitbrain_store::node_data::NodeData;
 use splitbrain_store::rounds::{OldKeyReads, RoundRecord};
@@ -85,7 +85,7 @@ pub fn conclude(
     node_data: Option<NodeData>,
 ) -> anyhow::Result<Conclusion> {
     let stored: Vec<RoundResult> = run.lines(ROUND_RESULTS)?;
-    let last = stored.iter().map(|it| it.record.number).fold(run.last_round(), usize::max);
+    let last = stored.iter().map(|it| it.record.number).fold(run.least_rounds(), usize::max);
     let (mut rounds, mut latest) = (Rounds(Vec::new()), None);
     for number in 1..=last {
         let folder = run.round(number);
@@ -143,6 +143,7 @@ pub fn conclude(
 }
 
 fn judge(folder: &RunFolder, options: Options<'_>) -> anyhow::Result<(RoundResult, Conclusion)> {
+    anyhow::ensure!(folder.path().exists(), "{} is missing", from_here(folder.path()).display());
     anyhow::ensure!(folder.has_history(), "nothing was recorded");
     let mut views = folder.spec()?.views();
     if let Some(apply) = options {

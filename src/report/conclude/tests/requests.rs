@@ -28,8 +28,7 @@ fn reports(line: impl Fn(&Value) -> Value) -> Reports {
         line.as_object_mut()?.insert("operation".into(), event["index"].clone());
         Some(format!("{line}\n"))
     }));
-    // A killed run may end within a character.
-    folder.write(REQUESTS, &[lines.as_bytes(), b"{\"\xc3"].concat()).unwrap();
+    folder.write(REQUESTS, lines.as_bytes()).unwrap();
     let data = conclude(&folder, plan).unwrap().workloads.into_worst();
     Reports {
         terminal: terminal(&data, Screen::PLAIN),

@@ -7,7 +7,7 @@ use splitbrain_analysis::explain::remedy::{Match, find};
 use splitbrain_analysis::explain::story::Pattern;
 use splitbrain_analysis::explain::{story, violations};
 use splitbrain_analysis::judge::checks::Anomaly;
-use splitbrain_analysis::measure::replicas::{Cause, Loss, Replicas};
+use splitbrain_analysis::measure::replicas::{Loss, Replicas};
 use splitbrain_analysis::synthetic;
 use splitbrain_checkers::history::{Function, Outcome, Time};
 use splitbrain_plan::{Registry, load_target_spec};
@@ -53,7 +53,6 @@ fn replicas(data: &RunData, agree: bool, losses: Vec<Loss>) -> Replicas {
         undecidable: None,
         precedes_excuse: false,
         losses,
-        unwritten_reads: None,
     }
 }
 
@@ -219,11 +218,10 @@ fn a_failover_after_a_crash_has_the_remedy_that_prevents_the_loss() {
 
 #[test]
 fn a_loss_that_no_failover_explains_is_not_called_documented() {
-    for (other, expected) in [(Cause::Conflict, Some(OPTION)), (Cause::Unexplained, None)] {
+    for (was_replicated, expected) in [(false, Some(OPTION)), (true, None)] {
         let mut data = sentinel_with(["0", "0"]);
-        data.diagnosis.story.patterns.clear();
-        let loss = |cause| Loss { key: "k1".into(), write: Some(1), cause };
-        data.replicas = Some(replicas(&data, true, vec![loss(Cause::Rollback), loss(other)]));
+        let loss = |was_replicated| Loss { key: "k1".into(), write: Some(1), was_replicated };
+        data.replicas = Some(replicas(&data, true, vec![loss(false), loss(was_replicated)]));
         assert_eq!(proposed(&data).as_deref(), expected);
     }
 }

@@ -159,7 +159,7 @@ pub const FIGURES: [Figure; 28] = [
         takes: Takes::NodesAndClasses,
         needs: Needs::Nothing,
         worse: Greater,
-        about: "median latency, by default before the first fault",
+        about: "median latency, by default in the whole run",
         example: "p50(reads,after-recovery)<5ms",
     },
     Figure {
@@ -169,7 +169,7 @@ pub const FIGURES: [Figure; 28] = [
         takes: Takes::NodesAndClasses,
         needs: Needs::Nothing,
         worse: Greater,
-        about: "95th percentile latency, by default before the first fault",
+        about: "95th percentile latency, by default in the whole run",
         example: "p95(reads)<100ms",
     },
     Figure {
@@ -179,8 +179,8 @@ pub const FIGURES: [Figure; 28] = [
         takes: Takes::NodesAndClasses,
         needs: Needs::Nothing,
         worse: Greater,
-        about: "99th percentile latency, by default before the first fault",
-        example: "p99(writes,whole-run)<50ms",
+        about: "99th percentile latency, by default in the whole run",
+        example: "p99(writes,before-faults)<50ms",
     },
     Figure {
         quantity: Quantity::Stale,
@@ -339,7 +339,7 @@ pub const FIGURES: [Figure; 28] = [
         takes: Takes::Nothing,
         needs: Needs::Convergent,
         worse: Greater,
-        about: "longest time from the first to the last acknowledged write that a fault lost",
+        about: "longest time from the oldest write that a fault lost to that fault or its last lost write",
         example: "loss-window<1s",
     },
     Figure {

@@ -31,16 +31,6 @@ pub struct Limit {
 }
 
 impl Limit {
-    /// The same bound on the same nodes and operations in another window: `p99(n1,writes,whole-run)<1s`.
-    pub fn text_in(&self, window: LatencyWindow) -> String {
-        let mut words = Vec::from_iter(self.part.nodes.iter().map(Name::to_string));
-        words.extend(self.part.classes.iter().map(Class::to_string));
-        words.extend(self.stopped.word().map(String::from));
-        words
-            .extend(LatencyWindow::ALL.iter().find(|it| it.1 == window).map(|it| it.0.to_string()));
-        self.text_with(self.figure.name, &words)
-    }
-
     /// The same bound on the same operations, for another metric or other nodes: `outage(untouched,writes)<5s`.
     pub fn text_for(&self, metric: &str, nodes: Option<&str>) -> String {
         let classes = self.part.classes.iter().map(Class::to_string);
@@ -397,10 +387,7 @@ mod tests {
     #[test]
     fn a_node_is_no_window() {
         let written = limit("p99(write, whole-run-1) <= 1s");
-        assert_eq!(written.named_window, None);
-        let whole = limit(&written.text_in(LatencyWindow::WholeRun));
-        assert_eq!(whole.text, "p99(whole-run-1,writes,whole-run)<=1s");
-        assert_eq!((whole.named_window, whole.part), (Some(LatencyWindow::WholeRun), written.part));
+        assert_eq!((written.named_window, written.window()), (None, LatencyWindow::WholeRun));
     }
 
     #[test]

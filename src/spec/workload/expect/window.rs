@@ -6,8 +6,8 @@ use super::{Figure, Limit, Needs, Quantity};
 
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub enum LatencyWindow {
-    #[default]
     BeforeFaults,
+    #[default]
     WholeRun,
     DuringFaults,
     /// From each node's recovery after a fault until the next fault.

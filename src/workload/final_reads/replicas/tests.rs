@@ -73,22 +73,6 @@ async fn missing_data_gets_the_whole_phase_to_appear() {
     }
 }
 
-#[tokio::test(start_paused = true)]
-async fn only_the_last_write_at_every_node_spares_the_polls() {
-    let data_type = crate::find("register").unwrap();
-    let written = expected(data_type, "0 write@k 1 0..1\n0 write@k 2 2..3");
-    for (states, is_served) in
-        [(["2", "2"], true), (["2", "1"], false), (["1", "1"], false), (["nil", "nil"], false)]
-    {
-        let [one, other] = states.map(|it| Replica("n".into(), [it; 2], Instant::now()));
-        let served = serve_expected(&[&one, &other], data_type, &["k".into()], &written).await;
-        assert_eq!(served, is_served, "{states:?}");
-    }
-    // Its clients return no result for the second key.
-    let node = Replica("n".into(), ["2"; 2], Instant::now());
-    assert!(!serve_expected(&[&node], data_type, &["k".into(), "l".into()], &written).await);
-}
-
 /// Returns its name for the key `a`. From the deadline on, the other key fails in every poll of both.
 struct Failing(Name, Instant);
 

@@ -77,6 +77,6 @@ impl WorkloadType for Commands {
     }
 
     fn describe_settle(&self) -> &'static str {
-        script::SETTLE
+        "final check of every invariant"
     }
 }

@@ -7,6 +7,7 @@ use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_checkers::invariants::{self, FINAL, INVARIANT, SQL_ERROR, TRANSACTION};
 use splitbrain_targets::driver::{CONFLICT, Client, Cluster, Driver, Node, Reply, Request};
 use splitbrain_targets::sql::{Access, Datum, Error, ErrorKind, Rows, Session, TypedRows};
+use splitbrain_targets::types::REPLICA_READ;
 
 use super::condition::Variables;
 use super::ordering::is_number;
@@ -19,10 +20,6 @@ use crate::lockstep;
 /// The rows of a violated invariant that are recorded.
 const RECORDED_ROWS: usize = 10;
 
-/// The last table that the setup creates. A replica that has it has the whole setup, and cannot violate an
-/// invariant merely because it is still applying it.
-pub(super) const READY_TABLE: &str = "splitbrain_ready";
-
 /// A driver whose clients execute a program in a schema that has been set up. It has no registers.
 pub struct SqlDriver {
     pub database: Arc<dyn Driver>,
@@ -33,8 +30,13 @@ pub struct SqlDriver {
 #[async_trait]
 impl Driver for SqlDriver {
     async fn connect(&self, cluster: &Cluster, node: &Node) -> Result<Box<dyn Client>, String> {
-        let session = session(&*self.database, cluster, node, Some(&self.schema))?;
-        Ok(Box::new(SqlClient { session, program: self.program.clone(), is_committing: false }))
+        Ok(Box::new(SqlClient {
+            session: session(&*self.database, cluster, node, Some(&self.schema))?,
+            unscoped: session(&*self.database, cluster, node, None)?,
+            schema: self.schema.clone(),
+            program: self.program.clone(),
+            is_committing: false,
+        }))
     }
 
     async fn primary(&self, cluster: &Cluster) -> Result<Option<Name>, String> {
@@ -48,6 +50,9 @@ impl Driver for SqlDriver {
 
 struct SqlClient {
     session: Box<dyn Session>,
+    /// A session without a schema, which works even if a fault has discarded that of the run.
+    unscoped: Box<dyn Session>,
+    schema: String,
     program: Arc<Program>,
     is_committing: bool,
 }
@@ -62,8 +67,13 @@ impl Client for SqlClient {
         match (request.f.as_str(), transaction, invariant) {
             (TRANSACTION, Some(transaction), _) => self.transact(transaction, &request.value).await,
             (INVARIANT, _, Some((_, query))) => self.check(query, &request.value).await,
-            ("read", ..) => probe::read(&mut *self.session).await,
-            ("write", ..) => probe::write(&mut *self.session, &request.value).await,
+            (REPLICA_READ, Some(transaction), _) => {
+                transaction.commit_ids.read(&mut *self.unscoped, &self.schema, &request.value).await
+            }
+            ("read" | "write", ..) => match self.probe(request).await {
+                Ok(()) => Reply::Ok(Value::Nil),
+                Err(error) => Reply::Fail(error.message),
+            },
             (f, ..) => Reply::Fail(format!("`type: sql` does not support `{f}` of `{name}`")),
         }
     }
@@ -98,6 +108,16 @@ impl SqlClient {
                 Reply::Fail(format!("{CONFLICT}{message}"))
             }
             Some(failure) => failure.reply(&self.program.file),
+        }
+    }
+
+    async fn probe(&mut self, request: &Request) -> Result<(), Error> {
+        match probe::send(&mut *self.session, request).await {
+            Err(error) if error.kind == ErrorKind::MissingTable => {
+                probe::restore_table(&mut *self.unscoped, &self.schema).await?;
+                probe::send(&mut *self.session, request).await
+            }
+            result => result,
         }
     }
 
@@ -163,11 +183,13 @@ pub(super) async fn run<'p>(
 ) -> Result<Option<Value>, Failure<'p>> {
     let steps = &transaction.steps;
     let sent = steps.iter().filter(|step| step.effect != Effect::RollsBack);
-    let statements: Vec<&str> = sent.map(|step| &*step.statement.sql).collect();
+    let mut statements: Vec<&str> = sent.map(|step| &*step.statement.sql).collect();
+    statements.push(&transaction.commit_ids.insert);
     let begun = session.begin(Access::Write, &statements).await;
     begun.map_err(|error| Failure { statement: None, error })?;
     let mut variables = variables(transaction, parameters);
     let (mut results, mut changed) = (Vec::new(), 0);
+    let mut may_have_written = false;
     let mut is_counted = steps.iter().any(|step| step.effect == Effect::Writes);
     for step in steps {
         let failure = |error| Failure { statement: Some(&step.statement), error };
@@ -194,12 +216,17 @@ pub(super) async fn run<'p>(
             query(session, step, &variables).await.map_err(failure)?;
         changed += if step.effect == Effect::Writes { count } else { 0 };
         is_counted &= step.effect != Effect::MayWrite;
+        may_have_written |= step.hides_writes;
         let row = first.pop().unwrap_or_else(|| vec![Datum::Null; step.into.len()]);
         let count = step.rows.iter().map(|name| (name, Datum::Int(count as i64)));
         for (name, value) in step.into.iter().zip(row).chain(count) {
             results.push(Value::pair(name.as_str().into(), Value::from(&value)));
             variables.insert(name, value);
         }
+    }
+    if changed > 0 || may_have_written && !transaction.is_read_only {
+        let recorded = transaction.commit_ids.record(session).await;
+        results.push(recorded.map_err(|error| Failure { statement: None, error })?);
     }
     lockstep::step().await;
     Ok(Some(invariants::committed((is_counted || changed > 0).then_some(changed), results)))

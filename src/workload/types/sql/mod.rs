@@ -4,6 +4,7 @@
 //! up](setup) a schema of its own, and its clients execute the program there.
 
 mod client;
+mod commits;
 mod condition;
 mod lexer;
 mod ordering;
@@ -20,6 +21,7 @@ mod tests;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use futures::future::join;
 pub use lexer::is_name;
 pub use ordering::is_number;
 pub use program::Program;
@@ -29,9 +31,11 @@ use splitbrain_support::error::HarnessFault;
 use splitbrain_targets::driver::Driver;
 use splitbrain_targets::sql::Dialect;
 pub use statement::SqlMistake;
+use tokio::time::Instant;
 
 use crate::audit::{Audit, Trail};
 use crate::final_reads::Settle;
+use crate::final_reads::audited::until_audited;
 use crate::script::Script;
 use crate::setup::{Prepared, Setup, SetupFailure};
 use crate::{DataType, Features, Properties, WorkloadType, script};
@@ -58,11 +62,11 @@ impl WorkloadType for Sql {
     }
 
     fn properties(&self) -> &Properties {
-        &script::PROPERTIES
+        &Properties { stores_data: true, ..script::PROPERTIES }
     }
 
-    fn audit(&self, _: &Trail<'_>) -> Option<Audit> {
-        None
+    fn audit(&self, trail: &Trail<'_>) -> Option<Audit> {
+        Some(commits::audit(trail))
     }
 
     fn features(&self) -> &Features {
@@ -94,8 +98,11 @@ impl WorkloadType for Sql {
         run::prepare(setup, script, dialect).await
     }
 
-    async fn final_reads(&self, settle: Settle<'_>) -> Result<(), HarnessFault> {
-        script::final_checks(&settle).await;
+    async fn final_reads(&self, mut settle: Settle<'_>) -> Result<(), HarnessFault> {
+        let history = (&mut settle.history).await?;
+        let deadline = Instant::now() + settle.limit;
+        let commits = until_audited(settle.nodes, settle.data_type, &history, deadline);
+        join(script::final_checks(&settle), commits).await;
         Ok(())
     }
 
@@ -121,7 +128,7 @@ impl WorkloadType for Sql {
     }
 
     fn describe_settle(&self) -> &'static str {
-        script::SETTLE
+        "final check of every invariant, and final reads of the commits"
     }
 
     fn describe_support(&self, _: bool, _: bool) -> Option<String> {

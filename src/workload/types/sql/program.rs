@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use splitbrain_targets::sql::Dialect;
 
+use super::commits::CommitIds;
 use super::condition::Condition;
+use super::lexer::Kind;
 use super::rules::{self, Section};
 use super::statement::{SqlMistake, Statement};
 use crate::script::{self, Parameter, Requests, Script, Text};
@@ -24,12 +26,17 @@ pub(super) struct Transaction {
     pub name: String,
     pub parameters: Vec<Parameter>,
     pub steps: Vec<Step>,
+    /// Whether a `SET` statement declares it so.
+    pub is_read_only: bool,
+    pub commit_ids: CommitIds,
 }
 
 #[derive(Debug)]
 pub(super) struct Step {
     pub statement: Statement,
     pub effect: Effect,
+    /// Whether it may change rows that its row count does not include.
+    pub hides_writes: bool,
     pub condition: Option<Condition>,
     pub into: Vec<String>,
     pub rows: Option<String>,
@@ -59,14 +66,44 @@ impl Effect {
     }
 }
 
+/// `routines` are the names of the functions that `setup` creates, in lower case.
+fn hides_writes(statement: &Statement, routines: &[String]) -> bool {
+    let words = statement.words();
+    let is_write = |word: &String| ["INSERT", "UPDATE", "DELETE", "MERGE"].contains(&&**word);
+    let is_locking_read = |pair: &[String]| ["FOR", "KEY"].contains(&&*pair[0]);
+    let has_nested_write = words.windows(2).any(|it| is_write(&it[1]) && !is_locking_read(it));
+    let quoted = statement.tokens(Kind::QuotedIdentifier).map(|it| it.0.trim_matches(['"', '`']));
+    let mut names = words.iter().map(String::as_str).chain(quoted);
+    match words.first().map_or("", String::as_str) {
+        "CALL" | "DO" => true,
+        "WITH" if has_nested_write => true,
+        _ => names.any(|name| routines.contains(&name.to_lowercase())),
+    }
+}
+
+fn created_routine(statement: &Statement) -> Option<String> {
+    let words = statement.words();
+    let is_routine = words.iter().take_while(|it| *it != "RETURNS").any(|it| it == "FUNCTION");
+    statement.created_name().filter(|_| is_routine && words[0] == "CREATE")
+}
+
+fn declares_read_only(statement: &Statement) -> bool {
+    let words = statement.words();
+    let is_read_only = |word: &String| word == "ONLY" || word == "TRANSACTION_READ_ONLY";
+    words.first().is_some_and(|it| it == "SET") && words.iter().any(is_read_only)
+}
+
 impl Program {
     /// # Errors
     /// All errors that can be found without a server.
     pub fn compile(script: &Script, dialect: Dialect) -> Result<Program, Vec<SqlMistake>> {
         let mut compiler = Compiler { dialect, mistakes: Vec::new() };
         let setup = script.setup.iter().flat_map(|it| compiler.statements(it, Section::Setup, &[]));
-        let setup = setup.collect();
-        let transactions = script.transactions.iter().map(|it| compiler.transaction(it)).collect();
+        let setup: Vec<Statement> = setup.collect();
+        let routines = Vec::from_iter(setup.iter().filter_map(created_routine));
+        let written = script.transactions.iter().enumerate();
+        let transactions =
+            written.map(|(position, it)| compiler.transaction(position, it, &routines)).collect();
         let invariants = script.invariants.iter().filter_map(|it| compiler.invariant(it)).collect();
         match compiler.mistakes.is_empty() {
             true => Ok(Program {
@@ -105,7 +142,12 @@ impl Compiler {
         statements
     }
 
-    fn transaction(&mut self, written: &script::Transaction) -> Transaction {
+    fn transaction(
+        &mut self,
+        position: usize,
+        written: &script::Transaction,
+        routines: &[String],
+    ) -> Transaction {
         let mut known: Vec<&str> = written.parameters.iter().map(|it| &*it.name).collect();
         let mut steps = Vec::new();
         for script::Step { source: sql, condition, into, rows, delay } in &written.steps {
@@ -117,6 +159,7 @@ impl Compiler {
             }
             steps.extend(statements.into_iter().map(|statement| Step {
                 effect: Effect::of(&statement),
+                hides_writes: hides_writes(&statement, routines),
                 statement,
                 condition: condition.take(),
                 into: into.clone(),
@@ -125,7 +168,9 @@ impl Compiler {
             }));
         }
         let script::Transaction { name, parameters, .. } = written.clone();
-        Transaction { name, parameters, steps }
+        let is_read_only = steps.iter().any(|step| declares_read_only(&step.statement));
+        let commit_ids = CommitIds::new(position, self.dialect);
+        Transaction { name, parameters, steps, is_read_only, commit_ids }
     }
 
     fn condition(&mut self, text: &Text, known: &[&str]) -> Option<Condition> {

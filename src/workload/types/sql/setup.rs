@@ -10,10 +10,11 @@ use splitbrain_targets::driver::{Cluster, Node};
 use splitbrain_targets::sql::{Access, Error, ErrorKind, Rows, Session};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::client::{self, Failure, READY_TABLE, SqlDriver};
+use super::client::{self, Failure, SqlDriver};
 use super::program::{Effect, Step, Transaction};
 use super::schema::{list_schemas, session};
 use super::statement::{SqlMistake, Statement};
+use super::{commits, probe};
 
 /// How long the cluster may take to accept the schema, and the pause between attempts.
 const READY_WITHIN: Duration = Duration::from_secs(30);
@@ -126,6 +127,7 @@ impl Setup<'_> {
                 self.missing.extend(statement.created_name());
             }
         }
+        self.create_table(commits::TABLE, commits::COLUMNS).await?;
         // Results on incomplete data would be misleading.
         let has_data = self.mistakes.is_empty();
         for (name, query) in &program.invariants {
@@ -140,9 +142,13 @@ impl Setup<'_> {
                 self.try_transaction(transaction).await?;
             }
         }
-        let create = format!("CREATE TABLE {READY_TABLE} (id int PRIMARY KEY)");
+        self.create_table(probe::TABLE, probe::COLUMNS).await
+    }
+
+    async fn create_table(&mut self, name: &str, columns: &str) -> Result<(), String> {
+        let create = format!("CREATE TABLE {name} {columns}");
         let created = within(TIMEOUT, self.session.execute(&create)).await;
-        created.map_err(|error| format!("cannot create `{READY_TABLE}`: {}", error.message))
+        created.map_err(|error| format!("cannot create `{name}`: {}", error.message))
     }
 
     async fn find_other_schemas(&mut self) -> Result<(), String> {

@@ -170,11 +170,13 @@ impl Scene {
 async fn values_are_bound_and_results_steer_the_transaction() {
     let left = |value: i64| vec![Value::pair("left".into(), value.into())];
     let scene = Scene::new(&shop(), vec![("SELECT n", Ok(vec![4.into()]))]);
-    assert_eq!(scene.next("transaction").await, Reply::Ok(committed(Some(1), left(4))));
+    let results = [left(4), vec![Value::pair("commit-id".into(), 1.into())]].concat();
+    assert_eq!(scene.next("transaction").await, Reply::Ok(committed(Some(1), results)));
     let expected = [
         "BEGIN Write",
         "SELECT n FROM stock WHERE item = $1    ['; DROP TABLE stock]",
         "UPDATE stock SET n = $1    - 1 [4]",
+        "INSERT INTO splitbrain_commits (kind, id) VALUES (0, $1) [1]",
         "COMMIT",
     ];
     assert_eq!(scene.log(), expected);
@@ -218,6 +220,36 @@ async fn rows_count_only_if_the_check_commits_and_final_checks_go_to_the_primary
         (&*output.to_string(), &*scene.log()[0]),
         ("[1 [[[item pen]]]]", "BEGIN ReadPrimary")
     );
+}
+
+#[tokio::test]
+async fn only_a_transaction_that_may_have_written_records_its_commit() {
+    for (sql, is_recorded) in [
+        ("SELECT count(*) FROM stock FOR UPDATE", false),
+        ("DELETE FROM stock", false),
+        ("WITH s AS (SELECT n FROM stock FOR NO KEY UPDATE) SELECT n FROM s", false),
+        ("SET TRANSACTION READ ONLY; SELECT sell()", false),
+        ("WITH s AS (DELETE FROM stock RETURNING n) SELECT n FROM s", true),
+        ("SELECT Sell()", true),
+        ("SELECT \"sell\"()", true),
+        ("CALL refill()", true),
+    ] {
+        let mut script = shop();
+        script.setup.push(text(2, "CREATE OR REPLACE FUNCTION sell() RETURNS void AS $$ $$"));
+        script.transactions[0].steps = vec![Step { source: text(3, sql), ..Step::default() }];
+        let scene = Scene::new(&script, Vec::new());
+        scene.next("transaction").await;
+        assert_eq!(scene.log().concat().contains(commits::TABLE), is_recorded, "{sql}");
+    }
+}
+
+#[tokio::test]
+async fn a_lost_schema_has_no_commits_and_a_probe_restores_its_table() {
+    let scene = Scene::new(&shop(), vec![("SELECT", Err(ErrorKind::MissingTable))]);
+    let read = Request { f: Function::ReplicaRead, key: "sell".into(), value: 0.into() };
+    assert_eq!(scene.send(&read).await, Reply::Ok(Value::list([])));
+    scene.send(&Request { f: Function::Read, key: Name::default(), value: Value::Nil }).await;
+    assert!(scene.log().concat().contains("IF NOT EXISTS splitbrain_1.splitbrain_ready"));
 }
 
 #[test]

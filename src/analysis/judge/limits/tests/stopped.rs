@@ -421,6 +421,17 @@ fn the_time_in_which_no_node_serves_counts() {
 }
 
 #[test]
+fn a_connection_that_timed_out_proves_no_limit_above_its_wait() {
+    let mut run = paused(&NODES, true);
+    let wait = run.plan.workload.timeout * 4 / 5;
+    for operation in run.history.operations.iter_mut().filter(|it| it.outcome == Outcome::Fail) {
+        operation.complete = Some(operation.invoke + wait);
+        operation.error = Some("unavailable: cannot connect".into());
+    }
+    assert_results(&rated(run), &[("p95<200ms", Invalid), ("p95<1m", Unknown)]);
+}
+
+#[test]
 fn a_stopped_node_is_left_out_while_others_serve_and_the_figure_says_so() {
     let run = paused(&["n1"], true);
     for limit in ["errors<1%", "uptime>95%", "p95(whole-run)<200ms", "p50(during-faults)<200ms"] {
@@ -436,8 +447,10 @@ fn a_stopped_node_is_left_out_while_others_serve_and_the_figure_says_so() {
 }
 
 #[test]
-fn a_latency_without_the_faults_shows_that_of_the_whole_run() {
-    let (held, measured) = judged("p95<200ms", &paused(&NODES, true));
-    assert!(held == Valid && measured.ends_with("; ≥ 1 s in the whole run"), "{measured}");
-    assert!(!judged("p95<200ms", &run(&[], |_| "n1", |_, _, _| false)).1.contains(';'));
+fn a_latency_without_a_window_covers_the_faults() {
+    let run = paused(&NODES, true);
+    assert_eq!(
+        ["p95<200ms", "p95(before-faults)<200ms"].map(|it| judged(it, &run).0),
+        [Invalid, Valid]
+    );
 }

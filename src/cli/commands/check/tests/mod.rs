@@ -4,6 +4,7 @@ mod durations;
 mod layouts;
 mod mutations;
 mod nesting;
+mod replicas;
 mod text_times;
 mod ties;
 mod values;
@@ -36,7 +37,7 @@ fn try_answer(history: &str, flags: &str) -> Result<Json, String> {
     let flags =
         Line::try_parse_from(line.into_iter().chain(flags.split_whitespace())).unwrap().flags;
     let request = Request { mapping: flags.mapping.load().unwrap(), ..Request::from(&flags.check) };
-    match compact::check(file.path(), request.model.unwrap(), &request, false) {
+    match compact::check(file.path(), request.model.unwrap().standalone(), &request, false) {
         Ok(checked) => Ok(serde_json::to_value(checked.answer()).unwrap()),
         Err(refusal) => Err(refusal.to_string()),
     }
@@ -146,14 +147,36 @@ fn a_result_is_understood_or_mapped() {
 }
 
 #[test]
-fn mismatches_are_counted_unless_they_are_checked() {
-    let history = events(&[("write", "1", "1"), ("cas", "[1 2]", "false"), ("read", "nil", "1")]);
-    expect_doubt(&history, "cas-register", 4, "--map-error cas.false=");
-    let flags = "cas-register --map-error cas.false=mismatch";
-    assert!(expect(&history, flags, VALID).contains("ignored 1 cas mismatch;"));
+fn a_failed_cas_is_checked_if_its_error_is_a_mismatch() {
+    let history = |error: &str| {
+        let cas = format!("1 :invoke :cas [1 2]\n1 :fail :cas [1 2] {error}\n");
+        format!("0 :invoke :write 1\n0 :ok :write 1\n{cas}0 :invoke :read nil\n0 :ok :read 1\n")
+    };
+    for model in ["cas-register", "ladder"] {
+        expect(&history(":mismatch"), model, INVALID);
+        expect(&history(":mismatch"), &format!("{model} --map-error mismatch=fail"), VALID);
+        expect(&history(""), model, VALID);
+    }
     assert!(
-        !expect(&history, &format!("{flags} --observe-failed-cas"), INVALID).contains("ignored")
+        expect(&history(""), "cas-register", VALID).contains("ignored 1 presumed cas mismatch;")
     );
+    assert!(
+        !expect(&history(""), "cas-register --observe-failed-cas", INVALID).contains("ignored")
+    );
+    expect(&history(":timeout"), "cas-register --observe-failed-cas", VALID);
+
+    let returns_false =
+        events(&[("write", "1", "1"), ("cas", "[1 2]", "false"), ("read", "nil", "1")]);
+    expect_doubt(&returns_false, "cas-register", 4, "--map-error cas.false=");
+    expect(&returns_false, "cas-register --map-error cas.false=mismatch", INVALID);
+}
+
+#[test]
+fn an_unknown_initial_value_explains_an_early_mismatch() {
+    let history = "0 :invoke :cas [nil 1]\n0 :fail :cas [nil 1] :mismatch\n\
+                   0 :invoke :write 2\n0 :ok :write 2\n0 :invoke :cas [2 3]\n0 :ok :cas [2 3]\n";
+    expect(history, "cas-register", INVALID);
+    expect(history, "cas-register --initial unknown", VALID);
 }
 
 #[test]

@@ -142,7 +142,7 @@ fn mutate(lines: &mut [Json], random: &mut ChaCha8Rng) -> (String, bool) {
     }
     match renamed {
         Some(name) => (format!("--map-field extra={name}"), false),
-        None => ("--ignore-field extra".into(), path.is_empty() && added != false),
+        None => ("--ignore-field extra".into(), path.is_empty() && added == 0),
     }
 }
 

@@ -310,3 +310,53 @@ fn an_error_code_is_a_result_before_it_is_a_key() {
     expect_doubt(history, "register", 2, "--map-error http:503=info");
     expect(history, "register --map-error http:503=info", VALID);
 }
+
+/// Two writes and a stale read, with these cells in the column `extra`.
+fn stale_rows([first, second, read]: [&str; 3]) -> String {
+    format!(
+        "client,op,key,value,start,end,extra\n0,put,x,1,100,200,{first}\n\
+         0,put,x,2,300,400,{second}\n0,get,x,1,500,600,{read}\n"
+    )
+}
+
+#[test]
+fn a_column_that_singles_out_a_write_may_be_its_error() {
+    for cells in [
+        ["0", "110", "0"],
+        ["", "110", ""],
+        ["", "EPIPE", ""],
+        ["-", "EPIPE", "-"],
+        ["7", "14", "7"],
+        ["12", "-110", "30"],
+    ] {
+        let (history, entry) = (stale_rows(cells), format!("extra:{}", cells[1]));
+        expect_doubt(&history, "register", 3, &format!("--map-error {entry}=info"));
+        expect(&history, &format!("register --map-error {entry}=info"), VALID);
+        expect(&history, &format!("register --map-error {entry}=ok"), INVALID);
+        expect(&history, "register --ignore-field extra", INVALID);
+    }
+    let read =
+        "client,op,key,value,start,end,errno\n0,put,x,1,1,2,0\n0,get,x,,3,4,110\n0,get,x,1,5,6,0\n";
+    expect_doubt(read, "register", 3, "--map-error errno:110=info");
+}
+
+#[test]
+fn a_column_that_does_not_explain_a_violation_raises_no_doubt() {
+    for cells in [["90", "20", "5"], ["a", "a", "b"], ["16", "32", ""]] {
+        expect(&stale_rows(cells), "register", INVALID);
+    }
+    let unwritten = stale_rows(["0", "110", "0"]).replace("get,x,1", "get,x,7");
+    expect(&unwritten, "register", INVALID);
+}
+
+#[test]
+fn a_missing_final_newline_changes_nothing() {
+    for (read, result) in [("123", VALID), ("12", INVALID)] {
+        let history =
+            format!("client,op,key,start,end,value\n0,put,x,100,200,123\n0,get,x,300,400,{read}");
+        assert_eq!(
+            expect(&history, "register", result),
+            expect(&(history + "\n"), "register", result)
+        );
+    }
+}

@@ -13,7 +13,7 @@ operations: { read: 1, write: 1 }  # weights; add `cas: 1` if the target has it
 
 phases:                          # see `splitbrain list faults`
   - healthy: 3s
-  - partition: { isolate: n3 }   # or one, leader, follower
+  - partition: { isolate: one }  # or leader, follower, n3
     for: 12s
   - healthy: 2s
   # - { kill: one, for: 5s }

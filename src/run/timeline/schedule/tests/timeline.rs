@@ -61,7 +61,7 @@ async fn the_first_fault_waits_up_to_ten_seconds_for_a_healthy_cluster() {
 
 #[tokio::test(start_paused = true)]
 async fn a_partition_lasts_until_availability_can_be_judged_or_its_limit() {
-    let workload = "check: [linearizable, available]\nphases: [{ healthy: 1s }, \
+    let workload = "check: [linearizable, available]\nexpect: mixed\nphases: [{ healthy: 1s }, \
                     { partition: { isolate: n3 }, for: 6s }, { healthy: 1s }]";
     // The clients are silent from the start of the partition until this second.
     for (silent, expected) in [(1, 7.0..7.1), (10, 14.0..16.0), (60, 181.0..181.1)] {
