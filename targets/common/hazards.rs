@@ -1,7 +1,13 @@
 //! The settings with which a fault would do lasting damage to an existing cluster.
 
+use std::path::PathBuf;
+
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
+
+/// The fix for Redis and Valkey without an append-only file.
+pub const ENABLE_AOF: &str = "set `appendonly yes`. A restart with that option can empty a server, so follow \
+    https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/";
 
 /// What a fault does to a server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -47,6 +53,16 @@ pub struct Hazard {
     pub fix: String,
     /// It is only assumed, because the driver could not connect or log in.
     pub is_unreachable: bool,
+    /// There is no hazard if the server would restart like this. Only its machine can tell.
+    #[serde(skip)]
+    pub unless: Option<AofAtStart>,
+}
+
+/// The `appendonly` with which Redis starts from this configuration file.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct AofAtStart {
+    pub file: PathBuf,
+    pub is_on: bool,
 }
 
 impl Hazard {
@@ -58,6 +74,14 @@ impl Hazard {
         fix: impl Into<String>,
     ) -> Hazard {
         let (disruptions, problem, fix) = (disruptions.to_vec(), problem.into(), fix.into());
-        Hazard { node: node.clone(), disruptions, scope, problem, fix, is_unreachable: false }
+        Hazard {
+            node: node.clone(),
+            disruptions,
+            scope,
+            problem,
+            fix,
+            is_unreachable: false,
+            unless: None,
+        }
     }
 }

@@ -8,11 +8,9 @@ use super::PORT;
 use super::options::is_denied;
 use super::topology::{ask, field};
 use crate::driver::{Cluster, Node};
-use crate::hazards::{Disruption, Hazard, Scope};
+use crate::hazards::{AofAtStart, Disruption, ENABLE_AOF, Hazard, Scope};
 use crate::login::Login;
 
-const ENABLE_AOF: &str = "set `appendonly yes`. A restart with that option can empty a server, so follow \
-    https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/";
 const EFFECT: &str = "so it can restart without its data, and any replica would copy that";
 
 /// A problem and its fix.
@@ -26,7 +24,7 @@ pub async fn hazards(login: &Login, cluster: &Cluster) -> Vec<Hazard> {
         .collect()
 }
 
-async fn of_node(login: &Login, node: &Node) -> Option<Hazard> {
+async fn of_node(login: &Login, node: &Node) -> Vec<Hazard> {
     let address = node.endpoint(PORT).to_string();
     let info: String = match ask(login, &address, redis::cmd("INFO").arg("all")).await {
         Ok(info) => info,
@@ -34,10 +32,15 @@ async fn of_node(login: &Login, node: &Node) -> Option<Hazard> {
             let problem = format!("it is unknown whether `appendonly` is on ({error})");
             let fix = "use a login that may run `INFO`";
             let hazard = Hazard::new(&node.name, Disruption::EXITS, Scope::Primary, problem, fix);
-            return Some(Hazard { is_unreachable: !is_denied(&error), ..hazard });
+            return vec![Hazard { is_unreachable: !is_denied(&error), ..hazard }];
         }
     };
-    let (problem, fix) = aof_flaw(&info).filter(|_| has_keys(&info))?;
+    if !has_keys(&info) {
+        return Vec::new();
+    }
+    let Some((problem, fix)) = aof_flaw(&info) else {
+        return Vec::from_iter(changed_at_restart(node, &info));
+    };
     let mut options = BTreeMap::new();
     for name in ["save", "shutdown-on-sigterm"] {
         let values = ask(login, &address, redis::cmd("CONFIG").arg("GET").arg(name)).await;
@@ -48,7 +51,36 @@ async fn of_node(login: &Login, node: &Node) -> Option<Hazard> {
         true => &[Disruption::Crash],
         false => Disruption::EXITS,
     };
-    Some(Hazard::new(&node.name, disruptions, Scope::Primary, format!("{problem}, {EFFECT}"), fix))
+    let problem = format!("{problem}, {EFFECT}");
+    let mut hazards = vec![Hazard::new(&node.name, disruptions, Scope::Primary, problem, fix)];
+    hazards.extend(changed_at_restart(node, &info));
+    hazards
+}
+
+/// A restart with another `appendonly` than the server has now loads outdated data or none.
+fn changed_at_restart(node: &Node, info: &str) -> Option<Hazard> {
+    let (file, is_on) = (configuration_file(info)?, field(info, "aof_enabled") == Some("1"));
+    let (problem, fix) = match is_on {
+        // It was started with the option, which may be an argument that nobody can see any longer.
+        true if !has_rewritten_aof(info) => return None,
+        true => ("`appendonly` is on, but not in", "run `CONFIG REWRITE`"),
+        false => (
+            "`appendonly` is off, but not in",
+            "run `CONFIG SET appendonly yes`, and wait until `INFO persistence` shows no rewrite and no error",
+        ),
+    };
+    let problem = format!("{problem} {file}, {EFFECT}");
+    let hazard = Hazard::new(&node.name, Disruption::EXITS, Scope::Primary, problem, fix);
+    Some(Hazard { unless: Some(AofAtStart { file: file.into(), is_on }), ..hazard })
+}
+
+fn configuration_file(info: &str) -> Option<&str> {
+    field(info, "config_file").filter(|it| !it.is_empty())
+}
+
+/// Turning on `appendonly` at run time rewrites the file.
+fn has_rewritten_aof(info: &str) -> bool {
+    field(info, "aof_last_rewrite_time_sec") != Some("-1")
 }
 
 /// `INFO` has a line such as `db0:keys=50,expires=0` for each database that is not empty.
@@ -69,17 +101,20 @@ fn aof_flaw(info: &str) -> Option<Flaw> {
         let fix = "wait until `INFO persistence` shows no rewrite and no error";
         return Some(("the server's append-only file is incomplete", fix));
     }
-    // Enabling the file at run time takes a `CONFIG SET` and a rewrite.
-    let may_be_temporary = has_unsaved_options(info) && !is("aof_last_rewrite_time_sec", "-1");
+    let may_be_temporary =
+        configuration_file(info).is_none() && has_unsaved_options(info) && has_rewritten_aof(info);
     may_be_temporary.then_some((
         "`CONFIG SET` may have turned on `appendonly` only until the server exits",
-        "run `CONFIG REWRITE`, or add `--appendonly yes` to the server's command and restart it. Its file is complete",
+        "add `--appendonly yes` to the server's command and restart it. Its file is complete",
     ))
 }
 
 /// Whether a restart may undo a change of its options. Redis 6 does not count subcommands.
 fn has_unsaved_options(info: &str) -> bool {
-    has_succeeded(info, "config|set") && !has_succeeded(info, "config|rewrite")
+    // `CONFIG RESETSTAT` erases the count of `CONFIG SET`.
+    let may_have_changed =
+        has_succeeded(info, "config|set") || has_succeeded(info, "config|resetstat");
+    may_have_changed && !has_succeeded(info, "config|rewrite")
 }
 
 /// From a line such as `cmdstat_config|set:calls=2,usec=9,failed_calls=1`.
@@ -118,6 +153,7 @@ mod tests {
             ("aof_enabled:1 aof_rewrite_in_progress:1 aof_base_size:0", "incomplete"),
             ("aof_enabled:1 aof_last_write_status:err", "incomplete"),
             (set, "only until"),
+            (&set.replace("|set", "|resetstat"), "only until"),
             (&format!("{set} cmdstat_config|rewrite:calls=1,failed_calls=1"), "only until"),
         ] {
             assert!(problem(info).contains(expected), "{info}");
@@ -125,7 +161,7 @@ mod tests {
         for info in [
             "aof_enabled:1 aof_rewrite_in_progress:1 aof_base_size:88",
             "aof_enabled:1 aof_last_rewrite_time_sec:-1 cmdstat_config|set:calls=1,failed_calls=0",
-            &format!("{set} cmdstat_config|rewrite:calls=1,failed_calls=0"),
+            &format!("{set} config_file:/etc/redis.conf"),
         ] {
             assert_eq!(problem(info), "", "{info}");
         }

@@ -58,6 +58,8 @@ impl From<Mistakes> for Rejection {
 pub struct Service<'a> {
     console: &'a Console,
     plan: &'a RunSpec,
+    /// The plan with the latest hazards of an existing cluster.
+    surveyed: RefCell<RunSpec>,
     session: &'a Session,
     stop: &'a watch::Receiver<bool>,
     start: Time,
@@ -88,7 +90,8 @@ impl<'a> Service<'a> {
     ) -> Service<'a> {
         let (start, (faults, requests, injecting)) =
             (session.shared.clock.now(), Default::default());
-        Service { console, plan, session, stop, start, faults, requests, injecting }
+        let surveyed = RefCell::new(plan.clone());
+        Service { console, plan, surveyed, session, stop, start, faults, requests, injecting }
     }
 
     /// # Errors
@@ -239,10 +242,7 @@ impl<'a> Service<'a> {
         workload.load.policy = RatePolicy::Kept;
         workload.phases = replay::phases(&faults, self.start, now + AFTER_REQUESTS);
         workload.phases.extend(settle);
-        workload.checks.retain(|check| ![Check::Available, Check::Durable].contains(check));
-        if workload.stores_data() {
-            workload.checks.push(Check::Durable);
-        }
+        workload.checks.retain(|check| *check != Check::Available);
         plan.request.workload = folder.path().join(WORKLOAD_FILE).to_string_lossy().into();
         plan.request.fault.clear();
         plan.decisions = plan.decisions.of_session();
@@ -309,15 +309,9 @@ impl<'a> Service<'a> {
         let wanted = self.planned(vec![text.into()]).await?;
         let first = wanted.workload.phases.iter().flat_map(PhaseSpec::faults).next().cloned();
         let spec = first.ok_or_else(|| "the text names no fault".to_string())?;
-        if let Some(reason) = prepared::rejection(self.plan, &wanted, &spec, text) {
+        self.survey_hazards().await;
+        if let Some(reason) = prepared::rejection(&self.surveyed.borrow(), &wanted, &spec, text) {
             return Err(reason.into());
-        }
-        let workload = &self.session.shared.workload;
-        let excuses_loss = workload.weak_verdict().is_some() && !workload.ends_nodes();
-        if excuses_loss && wanted.workload.ends_nodes() && !self.console.is_interactive() {
-            let reason = "the run's expected verdict would excuse the writes that this fault loses. \
-                          Remove the verdict, or add such a fault to the workload";
-            return Err(reason.to_string().into());
         }
         if self.plan.target.has_containers()
             && let Some(reason) = attach::unsupervised(&wanted).await.pop()
@@ -337,6 +331,20 @@ impl<'a> Service<'a> {
         }
         let resolved = spec.resolve(&self.session.topology, &roles, 0);
         Ok((spec, roles, resolved.map_err(|error| error.to_string())?))
+    }
+
+    /// During `up`, the user may load data and change settings. A server that cannot be asked keeps its hazards.
+    async fn survey_hazards(&self) {
+        let (target, consent) = (&self.plan.target, self.plan.request.overrides.consent);
+        let may_be_asked = self.active().is_empty() && !consent.allow_damage;
+        if !(target.is_attached() && self.console.is_interactive() && may_be_asked) {
+            return;
+        }
+        let mut found = attach::discovery::hazards(target).await;
+        let silent = Vec::from_iter(found.extract_if(.., |it| it.is_unreachable).map(|it| it.node));
+        let known = &mut self.surveyed.borrow_mut().target.survey.hazards;
+        known.retain(|it| silent.contains(&it.node));
+        known.append(&mut found);
     }
 
     async fn planned(&self, faults: Vec<String>) -> Result<RunSpec, Rejection> {

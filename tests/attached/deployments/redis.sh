@@ -15,7 +15,16 @@ start() {
     for member in 1 2 3; do
         options=(--port "$(own_port $member)" --protected-mode no --repl-diskless-sync-delay 0)
         [ $member = 1 ] || options+=(--replicaof "$(host_of 1)" "$(own_port 1)")
-        [ "$oddity" = defaults ] || options+=(--appendonly yes)
+        case $oddity in
+            defaults) ;;
+            files)
+                mkdir member$member
+                touch member$member/more.conf
+                echo "include $DIRECTORY/member$member/more.conf" >member$member/redis.conf
+                options=(redis.conf "${options[@]}")
+                ;;
+            *) options+=(--appendonly yes) ;;
+        esac
         [ -z "$password" ] || options+=(--requirepass "$password" --masterauth "$password")
         [ "$member:$oddity" != 3:hidden ] || options+=(--replica-announced no)
         define member$member "$(public_port $member):$(own_port $member)" redis-server "${options[@]}"

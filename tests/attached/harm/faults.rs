@@ -96,6 +96,53 @@ fn redis_without_an_append_only_file_keeps_its_data_unless_damage_is_allowed() {
 }
 
 #[test]
+fn redis_is_restarted_only_if_its_configuration_file_has_its_appendonly() {
+    let cluster = Cluster::start("redis", Deployment::Systemd, "files");
+    let (shell, restart) = (&cluster.shell, [fault("restart", "leader", 1)]);
+    let configure = |line: &str| {
+        shell.succeed(&format!(
+            "for file in /run/cluster/member?/more.conf; do echo '{line}' >$file; done"
+        ))
+    };
+    configure("appendonly yes");
+    assert_rejected(&run(&cluster, &restart, "--yes"), "`CONFIG SET appendonly yes`");
+
+    configure("");
+    shell.succeed(
+        "for port in 6379 6389 6399; do
+             redis-cli -p $port config rewrite
+             redis-cli -p $port config set appendonly yes
+             while redis-cli -p $port info | grep -q 'aof_rewrite_[a-z_]*:1'; do sleep 0.1; done
+         done",
+    );
+    assert_rejected(&run(&cluster, &restart, "--yes"), "`CONFIG REWRITE`");
+
+    shell.succeed("for port in 6379 6389 6399; do redis-cli -p $port config rewrite; done");
+    let safe = run(&cluster, &restart, "--yes --failover=false");
+    assert_eq!(safe.faults().len(), 1, "{}", safe.story());
+    cluster.verify();
+}
+
+#[test]
+fn up_reads_the_settings_again_for_each_injection() {
+    let cluster = Cluster::start("postgres", Deployment::Processes, "defaults");
+    let codes = cluster.shell.succeed(&format!(
+        "splitbrain up --attach '{}' --yes --failover=false >up.log 2>&1 & up=$!
+         until splitbrain status >/dev/null 2>&1; do kill -0 $up; sleep 0.2; done
+         for size in 64 0; do
+             psql -h 127.0.0.1 -U postgres -c \"ALTER SYSTEM SET wal_keep_size = $size\" \
+                 -c 'SELECT pg_reload_conf()' >/dev/null
+             splitbrain inject 'pause: follower' >/dev/null 2>&1 && echo 0 || echo $?
+             splitbrain revert >/dev/null
+         done
+         kill $up; wait $up || true",
+        cluster.url("all")
+    ));
+    assert_eq!(codes, "0\n254\n");
+    cluster.verify();
+}
+
+#[test]
 fn a_standby_is_partitioned_only_if_its_wal_is_retained() {
     let cluster = Cluster::start("postgres", Deployment::Processes, "defaults");
     let partition = [fault("partition", "follower", 2)];

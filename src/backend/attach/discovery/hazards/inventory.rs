@@ -3,11 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use splitbrain_spec::{NodeSpec, Site};
+use tokio::sync::OnceCell;
 
 use crate::access::Machine;
 use crate::attach::agent::node_agent;
 use crate::attach::discovery::patroni;
 use crate::attach::host::processes;
+use crate::attach::host::sockets::Socket;
 
 const SCRIPT: &str = include_str!("inventory.sh");
 
@@ -51,14 +53,26 @@ impl Process {
         self.words().next().and_then(|it| it.rsplit('/').next()).unwrap_or_default()
     }
 
+    /// Its directory and its open files, without those of the kernel.
+    pub fn used_paths(&self) -> impl Iterator<Item = &PathBuf> {
+        let is_virtual =
+            |path: &Path| ["/dev", "/proc", "/sys"].iter().any(|it| path.starts_with(it));
+        [&self.directory].into_iter().chain(&self.files).filter(move |it| !is_virtual(it))
+    }
+
     pub fn mount_of(&self, path: &Path) -> Option<&Mount> {
         let above = self.mounts.iter().filter(|it| path.starts_with(&it.point));
         above.max_by_key(|it| it.point.components().count())
     }
 }
 
-/// The processes that a fault of the node hits. Empty without root, which no fault can do without either.
-pub async fn of(node: &NodeSpec, machine: &dyn Machine) -> Vec<Process> {
+/// The processes that a fault of the node hits. Empty without root, which no fault can do without either. The nodes of
+/// one machine share its `sockets`.
+pub async fn of(
+    node: &NodeSpec,
+    machine: &dyn Machine,
+    sockets: &OnceCell<Vec<Socket>>,
+) -> Vec<Process> {
     let mut own = Vec::new();
     let scope = match node.site {
         Site::Docker { .. } | Site::Pod(_) => "container",
@@ -66,9 +80,10 @@ pub async fn of(node: &NodeSpec, machine: &dyn Machine) -> Vec<Process> {
         _ => "host",
     };
     if !node.site.is_containerized() {
-        let sockets = node_agent::sockets(machine).await.unwrap_or_default();
-        own.extend(processes::roots(node, &sockets).unwrap_or_default());
-        own.extend(processes::companions(node, &sockets));
+        let list = async || node_agent::sockets(machine).await.unwrap_or_default();
+        let sockets = sockets.get_or_init(list).await;
+        own.extend(processes::roots(node, sockets).unwrap_or_default());
+        own.extend(processes::companions(node, sockets));
         own.extend(node.daemons.iter().map(|it| it.process));
     }
     let ids = Vec::from_iter(own.iter().map(u32::to_string));

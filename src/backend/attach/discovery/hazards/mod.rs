@@ -4,6 +4,7 @@
 
 mod inventory;
 mod patroni;
+mod servers;
 mod storage;
 
 use futures::future::join_all;
@@ -11,34 +12,65 @@ use inventory::Process;
 use splitbrain_drivers as drivers;
 use splitbrain_spec::{NodeRole, NodeSpec, TargetSpec};
 use splitbrain_targets::hazards::{Disruption, Hazard, Scope};
+use tokio::sync::OnceCell;
 
+use crate::access::Machine;
 use crate::attach::open_machines;
 
 /// Call once the rest of the survey is complete.
-pub(super) async fn find(target: &TargetSpec) -> Vec<Hazard> {
+pub async fn find(target: &TargetSpec) -> Vec<Hazard> {
     let mut hazards = Vec::from_iter(lost_quorum(target));
     if let Ok(driver) = drivers::driver(target) {
         hazards.extend(driver.hazards(&drivers::cluster(target)).await);
     }
+    let conditional = Vec::from_iter(hazards.extract_if(.., |it| it.unless.is_some()));
     let machines = open_machines(target).await;
+    let machines = Vec::from_iter(machines.into_iter().map(|it| (it, OnceCell::new())));
     let nodes = target.nodes.all().iter().zip(machines.iter().cycle());
     let nodes = nodes.filter(|(node, _)| node.role != NodeRole::ApiServer);
     // A machine that cannot be reached gets no fault either.
-    let nodes = nodes.filter_map(|(node, machine)| Some((node, &**machine.as_ref().ok()?)));
-    let inspected = join_all(nodes.map(async |(node, machine)| {
-        let processes = inventory::of(node, machine).await;
+    let nodes = nodes
+        .filter_map(|(node, (machine, sockets))| Some((node, &**machine.as_ref().ok()?, sockets)));
+    let inspected = join_all(nodes.map(async |(node, machine, sockets)| {
+        let processes = inventory::of(node, machine, sockets).await;
         let rewind = patroni::missing_rewind(node, &processes, machine).await;
-        (node, processes, rewind)
+        (node, machine, processes, rewind)
     }));
     let inspected = inspected.await;
     let has_watchdog =
-        inspected.iter().flat_map(|it| &it.1).any(|it| it.is_patroni() && it.has_watchdog());
-    for (node, processes, rewind) in inspected {
+        inspected.iter().flat_map(|it| &it.2).any(|it| it.is_patroni() && it.has_watchdog());
+    for (node, machine, processes, rewind) in inspected {
+        for hazard in conditional.iter().filter(|it| it.node == node.name) {
+            hazards.extend(confirmed(hazard, &processes, machine).await);
+        }
         hazards.extend(rewind.filter(|_| target.nodes.database().len() > 1));
         hazards.extend(watchdog(node, &processes, has_watchdog));
         hazards.extend(storage::hazards(target, node, &processes));
+        hazards.extend(servers::hazards(target, node, &processes));
     }
     hazards
+}
+
+/// The hazard, unless the server's configuration file rules it out.
+async fn confirmed(
+    hazard: &Hazard,
+    processes: &[Process],
+    machine: &dyn Machine,
+) -> Option<Hazard> {
+    let wanted = hazard.unless.as_ref()?;
+    let hazard = Hazard { unless: None, ..hazard.clone() };
+    match servers::starts_with(wanted, processes, machine).await {
+        Some(is_safe) => (!is_safe).then_some(hazard),
+        // Without root there are no processes, and no faults either.
+        None if processes.is_empty() => None,
+        None => {
+            let file = wanted.file.display();
+            let problem = format!(
+                "it is unknown whether a restart keeps the server's `appendonly`, because {file} cannot be read"
+            );
+            Some(Hazard { problem, fix: "restore that file".into(), ..hazard })
+        }
+    }
 }
 
 /// Patroni opens the device only while it leads, so after a failover another member has it.

@@ -15,10 +15,9 @@ fn problems(driver: &str, command: &str, lines: &[&str]) -> String {
     target.driver = Some(driver.into());
     let mut node = target.nodes.all()[0].clone();
     node.site = Site::Docker { container: "db".into(), process: 7, socket: None };
-    storage::hazards(&target, &node, &process(command, lines))
-        .into_iter()
-        .map(|it| it.problem)
-        .collect()
+    let processes = process(command, lines);
+    let all = [storage::hazards, servers::hazards].map(|find| find(&target, &node, &processes));
+    all.concat().into_iter().map(|it| it.problem).collect()
 }
 
 #[test]
@@ -77,4 +76,24 @@ fn an_argument_of_the_unit_must_not_undo_a_change_of_appendonly() {
     };
     assert!(is_safe("yes", "file /data/a.aof") && is_safe("no", ""));
     assert!(!is_safe("no", "file /data/a.aof") && !is_safe("yes", ""));
+}
+
+#[test]
+fn a_cluster_that_cannot_form_again_limits_how_many_nodes_may_exit_at_once() {
+    let hazard = |product: &str| {
+        let mut target = sample::of_three_nodes().target;
+        target.survey.product = Some(product.into());
+        lost_quorum(&target).map(|it| (it.disruptions, it.scope))
+    };
+    assert_eq!(hazard("galera"), Some((vec![Disruption::Shutdown], Scope::AtLeast(3))));
+    assert_eq!(hazard("mysql-group"), Some((Disruption::EXITS.into(), Scope::AtLeast(2))));
+    assert_eq!(hazard("postgres"), None);
+}
+
+#[test]
+fn a_pod_needs_a_volume_that_its_server_uses() {
+    let volume = "mount 2 1 8:1 /pods/a /data rw - ext4 /dev/sda1 rw";
+    let lacks_volume = |lines: &[&str]| storage::uses_no_volume(&process("etcd", lines));
+    assert!(lacks_volume(&["directory /", "file /var/wal", "file /dev/null", volume]));
+    assert!(!lacks_volume(&["directory /", "file /data/wal", volume]));
 }
