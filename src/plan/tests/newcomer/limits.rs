@@ -196,7 +196,7 @@ fn plan_warns_of_what_cannot_hold_cannot_matter_or_tests_nothing() {
             "isolated nodes",
             "expect: [AP, available>=99%]",
         ),
-        (ISOLATE, "expect: made-up<5", "cannot matter", "expect: made-up=0"),
+        (ISOLATE, "expect: made-up<5", "no client wrote", "expect: made-up=0"),
         (follower, "expect: failover<5s", "tests no failover", "expect: mttr<5s"),
         (KILL, "expect: failover<15s", "lasts 8s", "expect: failover<8s"),
         (KILL, "expect: p99(whole-run)<5s", "Raise `timeout`", "expect: p99(whole-run)<1s"),
