@@ -113,7 +113,7 @@ fields:
   - { name: expect, share: 0.04, only: [end], values: [recovery<10s, recovery<5s] }
 
 # The limits that a correct store may violate.
-tight: [errors<25%, errors<2%, uptime>75%, uptime>98%, outage<1s]
+tight: [errors<25%, errors<2%, uptime>75%, uptime>98%, outage<1s, p50<500ms, p50<100ms]
 
 # The values that omitted fields have.
 defaults:
