@@ -27,14 +27,9 @@ pub mod cli;
 #[path = "../tests/shared/tier.rs"]
 mod tier;
 
-#[doc(hidden)]
 pub use api::backend::{access, attach, doctor};
-#[doc(hidden)]
 pub use api::run::generator;
-#[doc(hidden)]
 pub use api::support::{clock, duration, error as fault, exit, screen};
 pub use api::{backend, faults, install, plan, report, run, sandbox, store, support, workload};
-#[doc(hidden)]
 pub use api::{check, nemesis, workload as data};
-#[doc(hidden)]
 pub use cli::commands;

@@ -35,7 +35,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use common::leaders;
-#[doc(hidden)]
 pub use common::{bounded, braces, duration, exchange, idle, shell, text};
 use common::{cluster, primary, section, sources};
 pub use common::{

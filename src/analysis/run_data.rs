@@ -293,7 +293,6 @@ pub struct Scope {
 
 impl Scope {
     /// `etcd`.
-    #[doc(hidden)]
     pub fn product_or_target(&self) -> &str {
         self.product.as_ref().unwrap_or(&self.target)
     }

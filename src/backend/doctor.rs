@@ -68,12 +68,10 @@ pub struct Check {
 }
 
 impl Check {
-    #[doc(hidden)]
     pub fn ok(name: &str, found: impl Into<String>) -> Check {
         Check { name: name.to_string(), status: Status::Ok, found: found.into(), mend: None }
     }
 
-    #[doc(hidden)]
     pub fn not(
         status: Status,
         name: &str,

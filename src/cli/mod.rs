@@ -33,7 +33,6 @@ pub use target::{ExistingCluster, TargetSource};
 pub(crate) use target::{Selection, TargetArgs, TargetUse, WithTarget};
 
 pub use crate::cli::compat::arguments::*;
-#[doc(hidden)]
 pub use crate::cli::compat::parser::Cli;
 pub use crate::cli::compat::parser::*;
 

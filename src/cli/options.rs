@@ -58,7 +58,6 @@ pub(crate) struct PlanArgs {
 }
 
 #[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
 pub struct RunOptions {
     #[command(flatten)]
     pub source: TargetSource,
@@ -156,7 +155,6 @@ impl OverrideOptions {
 }
 
 #[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
 pub struct CommandOptions {
     /// Time limit of the command in each run, from its start [default: until 60s after the schedule,
     /// or 5m with --after-recovery]
@@ -257,7 +255,6 @@ pub(crate) struct HuntArgs {
 }
 
 #[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
 pub struct HuntOptions {
     #[command(flatten)]
     pub(crate) overrides: OverrideOptions,

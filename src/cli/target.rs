@@ -5,7 +5,7 @@ use std::path::{self, Path};
 
 use clap::builder::Resettable;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
-use splitbrain_spec::target::url::is_url;
+use splitbrain_spec::cluster::url::is_url;
 use splitbrain_spec::{PodSelection, TargetRef, TargetSource as Source, quoted};
 use splitbrain_targets::maelstrom;
 
@@ -28,7 +28,6 @@ pub(crate) struct TargetArgs {
 }
 
 #[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
 pub struct TargetSource {
     #[command(flatten)]
     pub existing: ExistingCluster,
@@ -47,7 +46,6 @@ pub struct TargetSource {
 }
 
 #[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
 pub struct ExistingCluster {
     /// Use an existing cluster on this host: a connection URL such as postgres://app@localhost/shop, or the
     /// client address of each node. A URL implies `--discover`, and so do addresses without `--target`

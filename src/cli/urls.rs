@@ -5,8 +5,8 @@
 
 use std::ffi::OsString;
 
-use splitbrain_spec::target::url;
-use splitbrain_spec::target::url::{CodeOptions, ConnectionUrl, ParsedUrl, Protocol, variable};
+use splitbrain_spec::cluster::url;
+use splitbrain_spec::cluster::url::{CodeOptions, ConnectionUrl, ParsedUrl, Protocol, variable};
 use splitbrain_support::screen;
 
 /// Their values are the user's own text, which may contain a connection string for another purpose.

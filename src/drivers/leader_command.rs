@@ -12,7 +12,7 @@ use futures::future::join_all;
 use splitbrain_checkers::history::{Function, Name};
 use splitbrain_sandbox::HostPath;
 use splitbrain_sandbox::data_paths::{CONTAINER_DATA, DATA_ROOT, data_of};
-use splitbrain_spec::target::hooks::LeaderProbe;
+use splitbrain_spec::cluster::hooks::LeaderProbe;
 use splitbrain_spec::{NodeSpec, Site, TargetSpec};
 use splitbrain_support::secrets::shell_argument;
 use splitbrain_support::text::excerpt;

@@ -53,7 +53,6 @@ impl Expanded {
         Ok(Expanded { servers, secrets: Arc::new(secrets) })
     }
 
-    #[doc(hidden)]
     pub fn server(&self, node: &Name) -> &ServerSpec {
         &self.servers[node]
     }

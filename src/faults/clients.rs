@@ -8,7 +8,6 @@ use super::{Choice, FaultSpec, FaultTarget};
 
 impl FaultSpec {
     /// Whether it distinguishes clients from servers, which requires that they have their own hosts.
-    #[doc(hidden)]
     pub fn names_clients(&self, cluster: &[Name]) -> bool {
         let is_named = match &self.target {
             FaultTarget::Links(shape) => shape.names().iter().any(|name| name.as_str() == CLIENTS),

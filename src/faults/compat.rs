@@ -22,7 +22,6 @@ pub struct Hit {
     pub links: Option<Arc<SandboxLinks>>,
 }
 
-#[doc(hidden)]
 impl Fault {
     pub fn unfit(&self, options: &Options) -> Vec<Unfit> {
         self.validate(options)

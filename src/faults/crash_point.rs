@@ -43,7 +43,6 @@ pub enum HeldCall {
 
 impl FaultSpec {
     /// `None` unless it starts exactly at a call, and supports that.
-    #[doc(hidden)]
     pub fn held_call(&self) -> Option<HeldCall> {
         match &self.fault {
             _ if !self.starts_at_call() => None,
@@ -56,7 +55,6 @@ impl FaultSpec {
     }
 
     /// Why it cannot start exactly at a call, with a hint, if its `when` asks for that.
-    #[doc(hidden)]
     pub fn crash_point_rejection(&self) -> Option<(String, &'static str)> {
         const OTHER_FAULT: &str = "use `kill`, `power-cut`, `pause`, `partition` or `link`, or add \
                                    `plus: 1ms` to start the fault soon after the call";
@@ -76,7 +74,6 @@ impl FaultSpec {
 
     /// The nodes whose calls fire its `when`: the trigger's `node`, or else those that the fault would
     /// select if they fired it. The selectable nodes for a fault that selects none.
-    #[doc(hidden)]
     pub fn watched_nodes(&self, topology: &Topology, roles: &Roles) -> Vec<Name> {
         let cluster = topology.selectable();
         let when = self.with_roles(cluster, roles).timing.when;

@@ -37,7 +37,6 @@ pub struct Effect {
     pub(super) dropped: Option<Dropped>,
     /// The call that fired the fault's `when`.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[doc(hidden)]
     pub trigger: Option<FileEvent>,
 }
 
@@ -118,33 +117,28 @@ impl Effect {
     }
 
     /// Of a fault on nothing but setup jobs that had finished.
-    #[doc(hidden)]
     pub fn on_finished_jobs() -> Effect {
         Effect::unverified(Some(Unverified::FinishedJob))
     }
 }
 
 impl FaultRecord {
-    #[doc(hidden)]
     pub fn unverified_effect(&self) -> Option<&Unverified> {
         self.options.effect.as_ref()?.unverified.as_ref()
     }
 
     /// Whether it is a link fault that worked, but whose random option selected no packet.
-    #[doc(hidden)]
     pub fn affected_no_packet(&self) -> bool {
         matches!(self.unverified_effect(), Some(Unverified::NoPacket { .. }))
     }
 
     /// Whether it is a power cut of this node that discarded anything.
-    #[doc(hidden)]
     pub fn discarded_data_of(&self, node: &Name) -> bool {
         self.nodes.contains(node)
             && self.options.effect.as_ref().is_some_and(|it| it.dropped.is_some())
     }
 
     /// Whether it is a power cut of nodes that had written nothing.
-    #[doc(hidden)]
     pub fn had_nothing_to_discard(&self) -> bool {
         self.unverified_effect() == Some(&Unverified::NoDiskWrite)
     }

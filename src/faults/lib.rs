@@ -68,7 +68,6 @@ pub use topology::{
 };
 pub use trigger::{Edge, Firing, Trigger, TriggerEvent, TriggerRecord};
 
-#[doc(hidden)]
 pub use crate::compat::*;
 
 /// A fault that workloads can request by name.
@@ -163,13 +162,11 @@ impl Fault {
     }
 
     /// Whether the fault runs a command on the node, which may take long.
-    #[doc(hidden)]
     pub fn is_command(&self) -> bool {
         self.injector.is_command()
     }
 
     /// Whether the node comes back as a new Kubernetes pod.
-    #[doc(hidden)]
     pub fn replaces_pod(&self) -> bool {
         self.injector.replaces_pod()
     }
@@ -195,7 +192,6 @@ impl Fault {
     }
 
     /// As [`validate_for`](Self::validate_for), for a cluster that may have supporting nodes.
-    #[doc(hidden)]
     pub fn validate_in(
         &self,
         nodes: &Choice,
@@ -206,7 +202,6 @@ impl Fault {
     }
 
     /// Whether it needs the driver or the commands of a database's recipe.
-    #[doc(hidden)]
     pub fn is_for_database(&self) -> bool {
         [member::MEMBER.name, admin::ADMIN.name, pause_clients::PAUSE_CLIENTS.name]
             .contains(&self.name)
@@ -221,7 +216,6 @@ impl Fault {
     ///
     /// # Errors
     /// If it could not be injected. The run must end.
-    #[doc(hidden)]
     pub async fn inject(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
         self.injector.begin(context).await
     }
@@ -238,7 +232,6 @@ pub enum RecoveredBy {
 
 impl RecoveredBy {
     /// Whether the server is asked to shut down, and can save its state first.
-    #[doc(hidden)]
     pub fn is_graceful(self) -> bool {
         matches!(self, RecoveredBy::Supervisor(Signal::SIGTERM))
     }

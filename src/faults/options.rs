@@ -39,13 +39,11 @@ impl Options {
     }
 
     /// Sets an option to the JSON form of a value.
-    #[doc(hidden)]
     pub fn put(&mut self, name: &str, value: &impl Serialize) {
         self.set(name, serde_json::to_value(value).expect("options have string keys"));
     }
 
     /// Removes an option and returns its value. One that is not a `T` stays.
-    #[doc(hidden)]
     pub fn take<T: DeserializeOwned>(&mut self, name: &str) -> Option<T> {
         let value = T::deserialize(self.values.get(name)?).ok()?;
         self.values.remove(name);
@@ -56,19 +54,16 @@ impl Options {
         self.values.iter()
     }
 
-    #[doc(hidden)]
     pub fn set_rendered(&mut self, rendered: Rendered) {
         self.rendered = Some(Box::new(rendered));
     }
 
     /// What the planner rendered from the recipe for these options.
-    #[doc(hidden)]
     pub fn rendered(&self) -> Option<&Rendered> {
         self.rendered.as_deref()
     }
 
     /// The options as the workload has them.
-    #[doc(hidden)]
     pub fn without_rendered(&self) -> Options {
         Options { rendered: None, ..self.clone() }
     }

@@ -57,24 +57,20 @@ impl FaultRecord {
     }
 
     /// Whether it is an action, such as a restart, that is healed as soon as it is in effect.
-    #[doc(hidden)]
     pub fn is_brief(&self) -> bool {
         super::fault(&self.fault).is_some_and(|kind| kind.is_brief(&self.options))
     }
 
     /// Whether it can destroy what a node has stored. An unknown kind can.
-    #[doc(hidden)]
     pub fn may_lose_data(&self) -> bool {
         super::fault(&self.fault).is_none_or(|kind| kind.may_lose_data)
     }
 
-    #[doc(hidden)]
     pub fn skews_clock(&self) -> bool {
         self.fault == CLOCK.name
     }
 
     /// The time that it was in effect, or that its action took.
-    #[doc(hidden)]
     pub fn period(&self) -> Range<Time> {
         if self.is_brief() { self.commanded..self.healed } else { self.began..self.heal_commanded }
     }
@@ -127,19 +123,16 @@ impl FaultRecord {
     }
 
     /// The [notes](Self::notes), starting with the files that `clues` names.
-    #[doc(hidden)]
     pub fn notes_about(&self, clues: &str) -> Vec<String> {
         self.effect().dropped.as_ref().map_or_else(Vec::new, |it| it.lines(clues))
     }
 
     /// Why a real disk may have kept what a power cut discarded.
-    #[doc(hidden)]
     pub fn caveat(&self) -> Option<String> {
         self.effect().dropped.as_ref()?.ignored_syncs()
     }
 
     /// What a power cut discarded, in one clause.
-    #[doc(hidden)]
     pub fn loss(&self, clues: &str) -> Option<String> {
         self.effect().dropped.as_ref()?.summary(clues)
     }

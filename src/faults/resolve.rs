@@ -40,7 +40,6 @@ impl FaultSpec {
     }
 
     /// Whether it selects a node by the role `replica`.
-    #[doc(hidden)]
     pub fn selects_follower(&self, cluster: &[Name]) -> bool {
         let mut selects = matches!(
             self.target,
@@ -54,7 +53,6 @@ impl FaultSpec {
     }
 
     /// Whether it selects a node by its role.
-    #[doc(hidden)]
     pub fn has_roles(&self, cluster: &[Name]) -> bool {
         let mut has_role = match &self.target {
             FaultTarget::Nodes(choice) => choice.needs_primary(),
@@ -68,7 +66,6 @@ impl FaultSpec {
     }
 
     /// The fault with the role words in its lists of nodes replaced. They stay if no leader is given.
-    #[doc(hidden)]
     pub fn with_roles(&self, cluster: &[Name], roles: &Roles) -> FaultSpec {
         // A partition has each node on one side, so beside `replica`, `replicas` are the other followers.
         let names = self.shape().map(Partition::names).unwrap_or_default();
@@ -84,7 +81,6 @@ impl FaultSpec {
     }
 
     /// The node that `replica` means.
-    #[doc(hidden)]
     pub fn replica(&self, cluster: &[Name], roles: &Roles) -> Option<Name> {
         let mut candidates = roles.preferred.iter().chain(&self.drawn).chain(cluster);
         let is_excluded =
@@ -104,7 +100,6 @@ impl FaultSpec {
     }
 
     /// Replaces every name in its target, its options and its triggers with any number of names.
-    #[doc(hidden)]
     pub fn map_names(&self, mut map: impl FnMut(&str) -> Vec<Name>) -> FaultSpec {
         let mut spec = self.clone();
         let mut list = |names: &mut Vec<Name>| {
@@ -168,7 +163,6 @@ impl FaultSpec {
     ///
     /// # Errors
     /// If it is a partition that does not fit the cluster.
-    #[doc(hidden)]
     pub fn resolve(
         &self,
         topology: &Topology,

@@ -62,7 +62,6 @@ impl Choice {
     }
 
     /// Its [word](Self::word) in either spelling.
-    #[doc(hidden)]
     pub fn keyword(&self, spelling: Spelling) -> &'static str {
         self.role().map_or(self.word(), |role| role.word(spelling))
     }
@@ -77,7 +76,6 @@ impl Spelling {
 
 impl FaultSpec {
     /// Its name for people: `pause followers for 3s`.
-    #[doc(hidden)]
     pub fn display_name(&self, cluster: &[Name]) -> String {
         self.map_names(|word| vec![Spelling::Display.node(word, cluster)]).to_string()
     }

@@ -23,7 +23,6 @@ pub type Servers = Arc<[(Name, Arc<dyn Server>)]>;
 
 /// What faults have done to a node's processes. Two readings show what happened between them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Disruptions {
     /// Whether a fault has a process paused or down now.
     pub is_held: bool,
@@ -73,7 +72,6 @@ pub trait Server: Send + Sync {
     }
 
     /// Never called. Kept for implementations that were written against earlier releases.
-    #[doc(hidden)]
     async fn hurt(&self) -> io::Result<()> {
         Ok(())
     }

@@ -9,7 +9,6 @@ use super::{Choice, FaultSpec, FaultTarget, Role, Spelling, Topology, is_role};
 impl FaultSpec {
     /// The fault with each word replaced by the nodes that `lookup` finds. Keywords and unknown words stay, and so does a
     /// service with several replicas as the `node` of a trigger or as a `bridge`.
-    #[doc(hidden)]
     pub fn with_nodes(&self, topology: &Topology, lookup: impl Fn(&str) -> Vec<Name>) -> FaultSpec {
         let is_group = |word: &str, cluster: &[Name]| {
             lookup(word).len() > 1 || Role::in_plan(word, cluster) == Some(Role::Followers)
@@ -54,7 +53,6 @@ impl FaultSpec {
     }
 
     /// The nodes that its random choices are made from.
-    #[doc(hidden)]
     pub fn candidates(&self, topology: &Topology) -> Vec<Name> {
         match &self.target {
             _ if self.pauses_clients() => topology.serving(),
@@ -70,7 +68,6 @@ impl FaultSpec {
     }
 
     /// Whether it may select this node, whichever node leads.
-    #[doc(hidden)]
     pub fn may_select(&self, node: &Name, topology: &Topology) -> bool {
         let FaultTarget::Nodes(nodes) = &self.target else { return false };
         // A trigger may steer a random choice to the node that fired it, and planning asks before it draws.
@@ -82,7 +79,6 @@ impl FaultSpec {
     }
 
     /// The nodes that it selects by name.
-    #[doc(hidden)]
     pub fn named_nodes(&self) -> &[Name] {
         match &self.target {
             FaultTarget::Nodes(Choice::Nodes(names)) => names,

@@ -14,7 +14,6 @@ use super::{Choice, Fault, Options, Roles, Trigger};
 
 /// A fault as a workload specifies it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct FaultSpec {
     /// The name of its kind in [`KINDS`](super::KINDS).
     pub fault: String,
@@ -25,7 +24,6 @@ pub struct FaultSpec {
     pub drawn: Vec<Name>,
     pub timing: Timing,
     /// `between`: a [one-way](Partition::OneWay) partition also blocks the opposite direction.
-    #[doc(hidden)]
     pub both_ways: bool,
 }
 
@@ -39,7 +37,6 @@ pub enum FaultTarget {
 
 /// When a fault starts and ends. The default is the whole phase.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Timing {
     /// The offset from the start of the phase.
     pub from: Duration,
@@ -66,44 +63,37 @@ pub struct Turn {
 
 impl Timing {
     /// From `from` on, for as long as `lasts`, with `rolling` between the nodes.
-    #[doc(hidden)]
     pub fn new(from: Duration, lasts: Duration, rolling: Duration) -> Timing {
         Timing { from, lasts, rolling, ..Timing::default() }
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn with_triggers(self, when: Option<Trigger>, until: Option<Trigger>) -> Timing {
         Timing { when, until, ..self }
     }
 
     /// Whether it is the default, apart from `lasts`.
-    #[doc(hidden)]
     pub fn has_only_end(&self) -> bool {
         *self == Timing { lasts: self.lasts, ..Timing::default() }
     }
 
     /// Whether the fault lasts for its whole phase.
-    #[doc(hidden)]
     pub fn spans_phase(&self) -> bool {
         *self == Timing { fixed_roles: self.fixed_roles, ..Timing::default() }
     }
 }
 
 impl FaultSpec {
-    #[doc(hidden)]
     #[must_use]
     pub fn with_target(self, target: FaultTarget) -> FaultSpec {
         FaultSpec { target, ..self }
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn with_drawn(self, drawn: Vec<Name>) -> FaultSpec {
         FaultSpec { drawn, ..self }
     }
 
-    #[doc(hidden)]
     #[must_use]
     pub fn with_timing(self, timing: Timing) -> FaultSpec {
         FaultSpec { timing, ..self }
@@ -143,26 +133,22 @@ impl FaultSpec {
     }
 
     /// Whether it keeps the servers of its nodes from responding.
-    #[doc(hidden)]
     pub fn stops_servers(&self) -> bool {
         self.kind().is_some_and(|kind| kind.leaves != super::NodeState::Up)
             && super::process::of(&self.options).is_none_or(|name| name == super::SERVER)
     }
 
     /// Whether it restarts nodes with other settings or on another version.
-    #[doc(hidden)]
     pub fn reconfigures(&self) -> bool {
         matches!(self.options.rendered(), Some(Rendered::Configurations(_)))
     }
 
     /// An upgrade takes its nodes in an [order](super::kinds::upgrade::order) that is known only at run time.
-    #[doc(hidden)]
     pub fn is_upgrade(&self) -> bool {
         self.fault == UPGRADE.name
     }
 
     /// Whether it ends by itself, so that `until: others-end` waits for it.
-    #[doc(hidden)]
     pub fn has_own_end(&self) -> bool {
         let timing = &self.timing;
         match &timing.until {

@@ -321,7 +321,6 @@ impl Topology {
     }
 }
 
-#[doc(hidden)]
 impl Topology {
     /// From words such as `db* db* worker migrate!`: `*` marks a database node and `!` a job.
     pub fn of_services(words: &str) -> Topology {

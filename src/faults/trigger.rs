@@ -29,7 +29,6 @@ pub struct Trigger {
 /// What a trigger waits for.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
-#[non_exhaustive]
 pub enum TriggerEvent {
     /// A new log line contains the pattern, on this node or on any.
     Log {
@@ -67,7 +66,6 @@ impl TriggerEvent {
     }
 
     /// The breakpoint of a `file` trigger.
-    #[doc(hidden)]
     pub fn breakpoint(&self) -> Option<Breakpoint> {
         let TriggerEvent::File { pattern, call, at, nth, .. } = self else { return None };
         Some(Breakpoint { pattern: pattern.clone(), call: *call, at: *at, nth: *nth })

@@ -7,7 +7,7 @@ use std::process::Command;
 
 use serde_json::Value as Json;
 use splitbrain_spec::CondaPackage;
-use splitbrain_spec::target::versions::Version;
+use splitbrain_spec::cluster::versions::Version;
 use splitbrain_targets::tools;
 
 use super::Error;

@@ -10,7 +10,7 @@ use std::process::Command;
 
 use serde::Deserialize;
 use splitbrain_spec::GoModule;
-use splitbrain_spec::target::versions;
+use splitbrain_spec::cluster::versions;
 
 use super::Error;
 use super::checksum::check;

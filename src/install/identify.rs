@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use splitbrain_spec::target::versions::Version;
+use splitbrain_spec::cluster::versions::Version;
 use splitbrain_spec::{Need, Origin, quoted};
 use splitbrain_targets::tools;
 

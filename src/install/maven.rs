@@ -4,7 +4,7 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use splitbrain_spec::MavenArtifacts;
-use splitbrain_spec::target::versions::Version;
+use splitbrain_spec::cluster::versions::Version;
 
 use super::Error;
 use super::checksum::{check, sha256};

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use splitbrain_spec::target::versions::Version;
+use splitbrain_spec::cluster::versions::Version;
 use splitbrain_spec::{Origin, PypiPackage};
 
 use super::Error;

@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 
 use indicatif::MultiProgress;
 use splitbrain_spec::GoModule;
-use splitbrain_spec::target::versions::{PackageRegistry, ReleaseSource, Version};
+use splitbrain_spec::cluster::versions::{PackageRegistry, ReleaseSource, Version};
 use splitbrain_targets::tools;
 
 use super::tool::client_of;

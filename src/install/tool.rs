@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use indicatif::MultiProgress;
-use splitbrain_spec::target::versions::PackageRegistry;
+use splitbrain_spec::cluster::versions::PackageRegistry;
 use splitbrain_spec::{Need, Origin};
 use splitbrain_targets::tools;
 

@@ -13,7 +13,7 @@
 //! | --- | --- |
 //! | `yaml` | reads fields and values |
 //! | `rules` | validates a workload against a cluster |
-//! | `target` | reads a recipe and resolves it with its settings |
+//! | `cluster` | reads a recipe and resolves it with its settings |
 //! | `workload` | reads a workload and adapts it to the cluster |
 //! | `format` | defines `plan.yaml`, and converts it to and from the spec |
 //! | `load` | runs the stages: read, adapt, validate, resolve |
@@ -22,13 +22,13 @@
 //! This crate is internal to splitbrain, and has no stable API.
 
 mod arguments;
+mod cluster;
 mod compat;
 mod format;
 mod load;
 mod output;
 mod registry;
 mod rules;
-mod target;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
@@ -37,6 +37,14 @@ mod tier;
 pub(crate) mod workload;
 mod yaml;
 
+#[cfg(test)]
+pub(crate) use cluster::attached::kube::tests::plan_on_pods;
+pub use cluster::attached::{project_containers, stopped_containers};
+pub use cluster::compose::default_file as default_compose_file;
+pub(crate) use cluster::login as login_fields;
+pub use cluster::matrix::{Claim, Guarantee, Promise, Row, RowLabels};
+pub use cluster::program;
+pub use cluster::recipe::parent_file::extended_files;
 pub use load::kinds::{Kind, has_phases, kind_of_file};
 pub use load::planner::Planner;
 pub use load::settings::{Setting, load_settings};
@@ -64,14 +72,6 @@ pub use splitbrain_spec::{
 pub use splitbrain_support::document::mistakes::{Mistake, Mistakes};
 pub use splitbrain_support::document::source::{Place, Source};
 pub use splitbrain_support::names::nearest;
-#[cfg(test)]
-pub(crate) use target::attached::kube::tests::plan_on_pods;
-pub use target::attached::{project_containers, stopped_containers};
-pub use target::compose::default_file as default_compose_file;
-pub(crate) use target::login as login_fields;
-pub use target::matrix::{Claim, Guarantee, Promise, Row, RowLabels};
-pub use target::program;
-pub use target::recipe::parent_file::extended_files;
 pub use workload::adapt::partition_length;
 pub use workload::expectations::add_expectations;
 pub use workload::maelstrom::set_node_count;
@@ -80,5 +80,4 @@ pub use workload::partition::CUTS;
 pub use workload::{maelstrom, rounds};
 
 pub use crate::compat::*;
-#[doc(hidden)]
 pub use crate::compat::{Moment, Turn, schedule};

@@ -27,7 +27,6 @@ pub struct Registry<'a> {
 
 impl Registry<'static> {
     /// All built-in targets and drivers.
-    #[doc(hidden)]
     pub fn built_in(find_container: &'static FindContainer<'static>) -> Registry<'static> {
         static DRIVERS: LazyLock<Vec<&str>> = LazyLock::new(splitbrain_targets::drivers);
         Registry {
@@ -39,7 +38,6 @@ impl Registry<'static> {
     }
 
     /// As [`Registry::built_in`], for plans that need no container engine.
-    #[doc(hidden)]
     pub fn without_containers() -> Registry<'static> {
         Registry::built_in(&|_, name| Err(format!("there is no container `{name}`")))
     }
@@ -97,7 +95,6 @@ impl Registry<'_> {
     }
 
     /// Whether a target needs no file. An existing cluster needs only the name of a driver.
-    #[doc(hidden)]
     pub fn knows(&self, target: &TargetRef) -> bool {
         self.targets.iter().any(|(name, _)| *name == target.base)
             || target.has_no_driver()

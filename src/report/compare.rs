@@ -38,7 +38,6 @@ pub struct Comparison {
 
 impl Comparison {
     /// For JSON output: with the faults under the names that the runs stored.
-    #[doc(hidden)]
     pub fn with_stored_names(&self, runs: [&RunData; 2]) -> Comparison {
         let mut stored = self.clone();
         if let Some(row) = stored.rows.iter_mut().find(|row| row.name == CUTS) {
@@ -94,7 +93,6 @@ pub enum Group {
 }
 
 /// Compares what was judged.
-#[doc(hidden)]
 pub fn compare(runs: [(&RunData, &Summary); 2]) -> Comparison {
     let verdicts = runs.map(|(data, _)| data.verdict.kind);
     let row = |group, name: &str, values: [String; 2]| {

@@ -45,7 +45,6 @@ pub fn printout(data: &RunData, frame: Frame<'_>, end: Vec<String>) -> Printout 
 }
 
 /// The summary with all details. Every line ends with a line break.
-#[doc(hidden)]
 pub fn terminal(data: &RunData, screen: Screen) -> String {
     let frame = Frame { result: &TestResult::of_run(data), detail: Detail::Full, screen };
     printout(data, frame, end(data, &data.outcome, Detail::Full, screen)).to_string()

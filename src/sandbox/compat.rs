@@ -5,7 +5,6 @@ use splitbrain_injectors::links::Quality;
 
 use crate::{LinkSeen, QualityError, SandboxLinks, Worse};
 
-#[doc(hidden)]
 impl SandboxLinks {
     pub fn worsen(&self, qualities: Vec<(Link, Quality)>) -> Result<Worse, QualityError> {
         let impairments = qualities.into_iter().map(|(link, quality)| (link, quality.into()));

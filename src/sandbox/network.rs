@@ -117,7 +117,6 @@ impl Network {
     }
 
     /// Every address of a host in one family.
-    #[doc(hidden)]
     pub fn ips(&self, host: &str, family: Family) -> Vec<IpAddr> {
         let base = self.node(host).ip;
         let mut all = self.hosts.ips(base, family);
@@ -128,18 +127,15 @@ impl Network {
     }
 
     /// The address families of the hosts.
-    #[doc(hidden)]
     pub fn families(&self) -> &'static [Family] {
         if self.ipv6 { &[Family::Ipv4, Family::Ipv6] } else { &[Family::Ipv4] }
     }
 
-    #[doc(hidden)]
     pub fn stopped(&self, node: &str) -> Stopped {
         self.node(node).stopped.clone()
     }
 
     /// The nodes and their client hosts.
-    #[doc(hidden)]
     pub fn hosts(&self) -> Hosts {
         self.hosts.clone()
     }
@@ -165,7 +161,6 @@ impl Network {
     }
 
     /// The files that the traced nodes have written outside their data directories.
-    #[doc(hidden)]
     pub fn outside_files(&self) -> Arc<OutsideFiles> {
         Arc::clone(&self.outside_files)
     }
@@ -192,7 +187,6 @@ impl Network {
     }
 
     /// Reads the node's current clock skew in nanoseconds. `None` if no planned fault skews clocks.
-    #[doc(hidden)]
     pub fn skew(&self, node: &str) -> Option<impl Fn() -> i64 + Send + Sync + use<>> {
         let clock = Arc::clone(self.node(node).clock.as_ref()?);
         Some(move || clock.ahead())

@@ -40,12 +40,10 @@ pub struct NodeEntry {
 }
 
 impl NodeEntry {
-    #[doc(hidden)]
     pub fn network_inode(&self) -> io::Result<u64> {
         Ok(nix::sys::stat::fstat(self.network.as_fd())?.st_ino)
     }
 
-    #[doc(hidden)]
     pub fn host_name(&self) -> &str {
         &self.host_name
     }

@@ -85,7 +85,6 @@ impl HostPath {
 impl Inside {
     /// Creates the links behind `{self}`, `{tools}` and `{target-dir}`. Call it once, before any
     /// command of the recipe runs.
-    #[doc(hidden)]
     pub fn link_paths(&self, target_dir: Option<&Path>) -> io::Result<()> {
         let paths = [HostPath::program()?, HostPath::tools()];
         let mut paths = paths.into_iter().chain(target_dir.map(HostPath::target_dir));

@@ -81,7 +81,6 @@ impl Facts {
     }
 
     /// The commands of [`Facts::mend`] as one line, with their side effects. `None` if there are none.
-    #[doc(hidden)]
     pub fn advice(&self) -> Option<String> {
         let commands = self.mend().join(" && ");
         if self.apparmor_restrict.as_deref() == Some("1") {
@@ -118,7 +117,6 @@ impl Refusal {
 
 impl Refusal {
     /// What failed, without the advice.
-    #[doc(hidden)]
     pub fn cause(&self) -> String {
         let errno = Errno::from_raw(self.errno);
         format!("cannot create the sandbox: {} failed: {} ({errno:?}).", self.step, errno.desc())

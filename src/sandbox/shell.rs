@@ -67,7 +67,6 @@ impl Running {
     }
 
     /// The note of a run that is up as long as this process is.
-    #[doc(hidden)]
     pub fn of_this_process(nodes: Vec<Name>) -> Running {
         let pid = std::process::id() as i32;
         Running { pid, started_ticks: start_time(pid).expect("it runs"), nodes }

@@ -10,6 +10,7 @@ mod blind_spots;
 pub mod built_in;
 mod cap;
 mod changes;
+pub mod cluster;
 pub mod command;
 mod compat;
 pub mod config;
@@ -24,12 +25,28 @@ pub mod request;
 mod run;
 #[doc(hidden)]
 pub mod sample;
-pub mod target;
 pub mod waits;
 pub mod workload;
 
 pub use behaviour::{Behaviour, word};
 pub use cap::{FAILOVER_ADVICE, LONGEST_PARTITION, operations_to_rate};
+pub use cluster::kube::{
+    AGENT_IMAGE, API_SERVER, ApiServerSite, PodSelection, PodSite, Undeletable,
+};
+pub use cluster::lifecycle::{LISTENS_WITHIN, Labels, RestartPolicy, STABLE_UPTIME};
+pub use cluster::managers::Daemon;
+pub use cluster::needs::{
+    CondaPackage, GoModule, MavenArtifacts, Need, NpmPackage, Origin, PypiPackage,
+};
+pub use cluster::networks::{DOCKER_HOST_NAME, NetworkSpec};
+pub use cluster::nodes::{NodeSpec, Nodes};
+pub use cluster::replica_reads::{READ_REPLICA, REPLICA_READS};
+pub use cluster::replication::{Assumed, Diverges, Replication, Tolerance, WEAK_VERDICTS};
+pub use cluster::site::{Clients, Site, SshHost};
+pub use cluster::stack::{Awaited, Deployment, Stack};
+pub use cluster::survey::{MissingMember, Neighbour, OpenLink, Reach, Survey};
+pub use cluster::traits::Traits;
+pub use cluster::{LogErrors, NO_DRIVER, TargetSpec};
 pub use decisions::{Adaptation, Decisions, ReportFlags};
 pub use notes::{Note, NoteKind, NoteTally, PartKind, Severity};
 pub use overrides::{ConsentFlags, FailoverFlags, Override, Overrides};
@@ -46,23 +63,6 @@ pub use splitbrain_sandbox::image::spec::{
 };
 pub use splitbrain_support::healthcheck::Healthcheck;
 pub use splitbrain_workload::native_types::{NativeType, NativeTypes};
-pub use target::kube::{
-    AGENT_IMAGE, API_SERVER, ApiServerSite, PodSelection, PodSite, Undeletable,
-};
-pub use target::lifecycle::{LISTENS_WITHIN, Labels, RestartPolicy, STABLE_UPTIME};
-pub use target::managers::Daemon;
-pub use target::needs::{
-    CondaPackage, GoModule, MavenArtifacts, Need, NpmPackage, Origin, PypiPackage,
-};
-pub use target::networks::{DOCKER_HOST_NAME, NetworkSpec};
-pub use target::nodes::{NodeSpec, Nodes};
-pub use target::replica_reads::{READ_REPLICA, REPLICA_READS};
-pub use target::replication::{Assumed, Diverges, Replication, Tolerance, WEAK_VERDICTS};
-pub use target::site::{Clients, Site, SshHost};
-pub use target::stack::{Awaited, Deployment, Stack};
-pub use target::survey::{MissingMember, Neighbour, OpenLink, Reach, Survey};
-pub use target::traits::Traits;
-pub use target::{LogErrors, NO_DRIVER, TargetSpec};
 pub use workload::WorkloadSpec;
 pub use workload::check::{CHECKS, Check, described_checks};
 pub use workload::load::{KeyChoice, Load, PACE_MARK, RATE_MARK, RatePolicy, Routing};

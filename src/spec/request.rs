@@ -7,7 +7,7 @@ use splitbrain_support::names::{aliases, canonical};
 use splitbrain_support::variables::words;
 
 use super::built_in::TARGETS;
-use super::target::url::{ConnectionUrl, variable};
+use super::cluster::url::{ConnectionUrl, variable};
 use super::{Overrides, PodSelection, PodSite, Tolerance};
 
 /// The arguments of a run.

@@ -93,13 +93,11 @@ impl fmt::Display for CommandStatus {
 }
 
 impl RunFolder {
-    #[doc(hidden)]
     pub fn write_command(&self, record: &CommandRecord) -> io::Result<()> {
         self.write_json(COMMAND, record)
     }
 
     /// `None` if no command was started.
-    #[doc(hidden)]
     pub fn command(&self) -> io::Result<Option<CommandRecord>> {
         match self.read_json(COMMAND) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
@@ -107,12 +105,10 @@ impl RunFolder {
         }
     }
 
-    #[doc(hidden)]
     pub fn write_command_faults(&self, faults: &[CommandFault]) -> io::Result<()> {
         self.write_json(COMMAND_FAULTS, &faults)
     }
 
-    #[doc(hidden)]
     pub fn command_faults(&self) -> io::Result<Vec<CommandFault>> {
         match self.read_json(COMMAND_FAULTS) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
@@ -120,13 +116,11 @@ impl RunFolder {
         }
     }
 
-    #[doc(hidden)]
     pub fn command_log(&self) -> PathBuf {
         self.path.join(COMMAND_LOG)
     }
 
     /// In time order. Empty if there is no log.
-    #[doc(hidden)]
     pub fn command_output(&self) -> io::Result<Vec<OutputLine>> {
         match std::fs::read(self.command_log()) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
@@ -135,7 +129,6 @@ impl RunFolder {
     }
 
     /// The file whose existence tells the command that the schedule is over.
-    #[doc(hidden)]
     pub fn schedule_done(&self) -> PathBuf {
         self.path.join(SCHEDULE_DONE)
     }

@@ -22,7 +22,6 @@ impl RunFolder {
         self.lines(CRASH_POINTS)
     }
 
-    #[doc(hidden)]
     pub fn write_crash_points(&self, points: &[CrashPoint]) -> io::Result<()> {
         let mut lines = String::new();
         for point in points {

@@ -161,7 +161,6 @@ impl fmt::Display for Reason {
 
 impl Exit {
     /// A crash of the node's server, without log lines.
-    #[doc(hidden)]
     pub fn crash(node: Name, time: Time, status: &str) -> Exit {
         let status = status.to_string();
         Exit {

@@ -46,7 +46,6 @@ impl RunFolder {
     }
 
     /// As [`lines_at`](Self::lines_at), for a file that may not fit into memory.
-    #[doc(hidden)]
     pub fn parse_lines(
         &self,
         path: &Path,

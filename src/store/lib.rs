@@ -103,24 +103,17 @@ pub enum Ending {
 
 /// The messages with which a soak run ends between two rounds. The released type has no field for the cause.
 impl Ending {
-    #[doc(hidden)]
     pub const UNRECOVERED: &str = "the cluster did not recover from a round";
-    #[doc(hidden)]
     pub const FAILED_ROUND: &str = "--fail-fast stopped it after a failed round";
-    #[doc(hidden)]
     pub const LOW_DISK: &str = "the results disk is nearly full";
 }
 
 impl Ending {
     /// How the message begins if a run on an existing cluster stopped because it could not pass.
-    #[doc(hidden)]
     pub const NO_FAULT: &str = "no fault was injected: ";
-    #[doc(hidden)]
     pub const TWO_PRIMARIES: &str = "two primaries remained, so the later faults were skipped";
-    #[doc(hidden)]
     pub const UNSTEADY: &str = "nodes kept failing and recovering until the run's maximum duration";
 
-    #[doc(hidden)]
     pub fn precedes_faults(&self) -> bool {
         matches!(self, Ending::Fault { message, .. } if message.starts_with(Ending::NO_FAULT))
     }
@@ -142,7 +135,6 @@ pub struct RunRecord {
 
 impl RunRecord {
     /// The present, in the format of `started`.
-    #[doc(hidden)]
     pub fn now() -> String {
         chrono::Local::now().format("%Y-%m-%dT%H:%M:%S%:z").to_string()
     }
@@ -180,7 +172,6 @@ impl RunFolder {
     }
 
     /// Creates the folder of a new run, with its plan.
-    #[doc(hidden)]
     pub fn for_run(results: &Path, plan: &RunSpec) -> io::Result<RunFolder> {
         let family = family(results, &plan.workload.name, &plan.target.name);
         let folder = RunFolder::at(create_unique(&family)?);
@@ -196,13 +187,11 @@ impl RunFolder {
     }
 
     /// Creates the directory of a new audit. It has no plan.
-    #[doc(hidden)]
     pub fn create_for_audit(results: &Path, target: &str) -> io::Result<RunFolder> {
         Ok(RunFolder::at(create_unique(&family(results, "audit", target))?))
     }
 
     /// Whether the run is still in the directory that is named after its workload and target.
-    #[doc(hidden)]
     pub fn is_in_family(&self) -> io::Result<bool> {
         let plan = self.spec()?;
         let name = family(Path::new(""), &plan.workload.name, &plan.target.name);
@@ -210,7 +199,6 @@ impl RunFolder {
     }
 
     /// The newest run of this plan's workload and target.
-    #[doc(hidden)]
     pub fn latest(results: &Path, plan: &RunSpec) -> io::Result<RunFolder> {
         RunFolder::open(&family(results, &plan.workload.name, &plan.target.name).join("latest"))
     }
@@ -271,18 +259,15 @@ impl RunFolder {
     }
 
     /// The same run without its server logs, so that no analysis quotes them.
-    #[doc(hidden)]
     pub fn without_logs(self) -> RunFolder {
         RunFolder { hides_logs: true, ..self }
     }
 
-    #[doc(hidden)]
     pub fn log_times(&self) -> PathBuf {
         self.path.join(LOG_TIMES)
     }
 
     /// The logs of the nodes.
-    #[doc(hidden)]
     pub fn logs(&self) -> io::Result<Logs> {
         let sizes = if self.hides_logs { Vec::new() } else { self.lines(LOG_TIMES)? };
         let round: Option<RoundRecord> = self.read_json_or_default(ROUND)?;
@@ -295,44 +280,36 @@ impl RunFolder {
     }
 
     /// Deletes the kept data directories.
-    #[doc(hidden)]
     pub fn remove_data(&self) -> io::Result<()> {
         fs::remove_file(self.path.join(KEPT_DATA))?;
         fs::remove_dir_all(self.data())
     }
 
-    #[doc(hidden)]
     pub fn append_process_fact(&self, fact: &processes::Fact) -> io::Result<()> {
         self.append(PROCESSES, fact)
     }
 
-    #[doc(hidden)]
     pub fn process_facts(&self) -> io::Result<Vec<processes::Fact>> {
         self.lines(PROCESSES)
     }
 
-    #[doc(hidden)]
     pub fn write_exits(&self, exits: &Exits) -> io::Result<()> {
         self.write_json(EXITS, exits)
     }
 
     /// Empty if the run has no such file.
-    #[doc(hidden)]
     pub fn exits(&self) -> io::Result<Exits> {
         self.read_json_or_default(EXITS)
     }
 
-    #[doc(hidden)]
     pub fn probes(&self) -> io::Result<Vec<probes::Fact>> {
         self.lines(PROBES)
     }
 
-    #[doc(hidden)]
     pub fn write_recovery(&self, recovery: &Recovery) -> io::Result<()> {
         self.write_json(RECOVERY, recovery)
     }
 
-    #[doc(hidden)]
     pub fn recovery(&self) -> io::Result<Option<Recovery>> {
         match self.read_json(RECOVERY) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
@@ -340,32 +317,26 @@ impl RunFolder {
         }
     }
 
-    #[doc(hidden)]
     pub fn append_leader(&self, sample: &LeaderSample) -> io::Result<()> {
         self.append(LEADERS, sample)
     }
 
-    #[doc(hidden)]
     pub fn leaders(&self) -> io::Result<Vec<LeaderSample>> {
         self.lines(LEADERS)
     }
 
-    #[doc(hidden)]
     pub fn append_shard_leader(&self, sample: &LeaderSample) -> io::Result<()> {
         self.append(SHARD_LEADERS, sample)
     }
 
-    #[doc(hidden)]
     pub fn shard_leaders(&self) -> io::Result<Vec<LeaderSample>> {
         self.lines(SHARD_LEADERS)
     }
 
-    #[doc(hidden)]
     pub fn append_bypass(&self, bypass: &Bypass) -> io::Result<()> {
         self.append(BYPASSES, bypass)
     }
 
-    #[doc(hidden)]
     pub fn bypasses(&self) -> io::Result<Vec<Bypass>> {
         self.lines(BYPASSES)
     }
@@ -388,12 +359,10 @@ impl RunFolder {
         self.append(FAULTS, fault)
     }
 
-    #[doc(hidden)]
     pub fn append_trigger(&self, trigger: &TriggerRecord) -> io::Result<()> {
         self.append(TRIGGERS, trigger)
     }
 
-    #[doc(hidden)]
     pub fn triggers(&self) -> io::Result<Vec<TriggerRecord>> {
         self.lines(TRIGGERS)
     }
@@ -429,7 +398,6 @@ impl RunFolder {
     }
 
     /// For a file that only some runs have.
-    #[doc(hidden)]
     pub fn read_json_or_default<T: DeserializeOwned + Default>(&self, name: &str) -> io::Result<T> {
         match self.read_json(name) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(T::default()),

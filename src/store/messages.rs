@@ -19,7 +19,6 @@ struct Totals {
 }
 
 impl RunFolder {
-    #[doc(hidden)]
     pub fn write_messages(&self, counts: MessageCounts, trace: &Trace) -> io::Result<()> {
         let mut lines = Vec::new();
         for message in &trace.messages {
@@ -31,7 +30,6 @@ impl RunFolder {
     }
 
     /// `None` if the run has no readable trace.
-    #[doc(hidden)]
     pub fn message_trace(&self) -> Option<Trace> {
         let mut trace = Trace::default();
         trace.stopped = self.read_json::<Totals>(MESSAGES).ok()?.trace_stopped;

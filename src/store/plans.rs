@@ -10,14 +10,12 @@ use splitbrain_spec::RunSpec;
 use crate::{PLAN, RunFolder};
 
 impl RunFolder {
-    #[doc(hidden)]
     pub fn write_plan(&self, plan: &RunSpec) -> io::Result<()> {
         let plan = concealed(plan).map_err(io::Error::other)?;
         self.write(PLAN, plan_file::to_yaml(&plan).map_err(io::Error::other)?.as_bytes())
     }
 
     /// The run, or the view, as `plan.yaml` specifies it. That suffices to judge it.
-    #[doc(hidden)]
     pub fn spec(&self) -> io::Result<RunSpec> {
         let invalid = |why: String| io::Error::new(io::ErrorKind::InvalidData, why);
         let plan = plan_file::read(&self.file(PLAN)).map_err(|it| invalid(it.to_string()))?;
@@ -27,7 +25,6 @@ impl RunFolder {
     }
 
     /// The run with the [secrets](secret_values) of the plan that was written, for a process that executes it.
-    #[doc(hidden)]
     pub fn spec_with(&self, secrets: &SecretValues) -> io::Result<RunSpec> {
         let mut plan = self.spec()?;
         fill(&mut plan, |name| secrets.get(name).cloned()).map_err(io::Error::other)?;

@@ -96,12 +96,10 @@ impl OldKey {
 }
 
 impl RunFolder {
-    #[doc(hidden)]
     pub fn round(&self, number: usize) -> RunFolder {
         RunFolder::at(self.path.join(ROUNDS).join(number.to_string()))
     }
 
-    #[doc(hidden)]
     pub fn create_round(&self, number: usize, plan: &RunSpec) -> io::Result<RunFolder> {
         let round = self.round(number);
         fs::create_dir_all(round.path())?;
@@ -110,7 +108,6 @@ impl RunFolder {
     }
 
     /// The highest number among its rounds. Zero for a run without any.
-    #[doc(hidden)]
     pub fn last_round(&self) -> usize {
         let entries = fs::read_dir(self.path.join(ROUNDS)).into_iter().flatten().flatten();
         let rounds = entries.filter(|it| it.path().join(PLAN).is_file());
@@ -118,7 +115,6 @@ impl RunFolder {
     }
 
     /// As [`last_round`](Self::last_round), but one more if that round says that it was not the last.
-    #[doc(hidden)]
     pub fn least_rounds(&self) -> usize {
         let last = self.last_round();
         let record = self.round(last).read_json::<RoundRecord>(ROUND);
@@ -126,7 +122,6 @@ impl RunFolder {
     }
 
     /// Writes a value per line, in one step.
-    #[doc(hidden)]
     pub fn write_lines(&self, name: &str, values: &[impl Serialize]) -> io::Result<()> {
         let mut text = Vec::new();
         for value in values {
@@ -137,7 +132,6 @@ impl RunFolder {
     }
 
     /// Does nothing if it is compressed already. The plain file stays until the other is complete.
-    #[doc(hidden)]
     pub fn compress_history(&self) -> io::Result<()> {
         let (plain, compressed) = (self.file(HISTORY), self.file(COMPRESSED_HISTORY));
         let Ok(source) = File::open(&plain) else { return Ok(()) };

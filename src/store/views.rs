@@ -31,13 +31,11 @@ const OWN_FILES: [&str; 16] = [
 
 impl RunFolder {
     /// The files of one of the run's [views](RunSpec::views). Its [`path`](Self::path) is still that of the run.
-    #[doc(hidden)]
     pub fn view(&self, view: &RunSpec) -> RunFolder {
         RunFolder { member: view.member.clone(), ..self.clone() }
     }
 
     /// The path of the file with this name.
-    #[doc(hidden)]
     pub fn file(&self, name: &str) -> PathBuf {
         self.directory_of(name).join(name)
     }

@@ -28,20 +28,17 @@ impl Clock {
     }
 
     /// The clock whose zero is this time.
-    #[doc(hidden)]
     pub fn starting_at(&self, time: Time) -> Clock {
         Clock { origin: self.instant(time) }
     }
 
     /// The origin on `CLOCK_MONOTONIC`, for another process of this host.
-    #[doc(hidden)]
     pub fn origin(&self) -> Duration {
         let (instant, monotonic) = reading();
         monotonic.saturating_sub(instant - self.origin)
     }
 
     /// The clock with this [origin](Clock::origin).
-    #[doc(hidden)]
     pub fn with_origin(origin: Duration) -> Clock {
         let (instant, monotonic) = reading();
         Clock { origin: instant - monotonic.saturating_sub(origin) }

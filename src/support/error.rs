@@ -49,7 +49,6 @@ pub const UNWRITTEN_HISTORY: &str = "the history could not be written";
 
 impl HarnessFault {
     /// A file of the run could not be written.
-    #[doc(hidden)]
     pub fn unwritten(error: std::io::Error) -> HarnessFault {
         HarnessFault::History(error.to_string())
     }

@@ -85,7 +85,6 @@ impl Heart {
     }
 
     /// For runs on Tokio's paused clock. It misses the beats at which the host `is_stalled`.
-    #[doc(hidden)]
     pub fn simulated(clock: Clock, is_stalled: impl Fn(Time) -> bool + Send + 'static) -> Heart {
         let cpus = Arc::new(Cpus::here());
         let heart = Heart {

@@ -92,7 +92,6 @@ impl Screen {
     }
 
     /// Sets the width of this process from `SPLITBRAIN_COLUMNS`, if that has a value.
-    #[doc(hidden)]
     pub fn choose_width() -> Result<(), String> {
         let variable = std::env::var_os("SPLITBRAIN_COLUMNS").unwrap_or_default();
         let text = variable.to_string_lossy();

@@ -191,7 +191,6 @@ impl DataType {
     }
 
     /// The request that reads an object without changing it, if the type has one.
-    #[doc(hidden)]
     pub fn read(&self, key: &Name) -> Option<Request> {
         match &self.last {
             Some(last) => (!last.until_nothing).then(|| (last.request)(key)),

@@ -58,7 +58,6 @@ pub struct Objects {
 }
 
 impl Objects {
-    #[doc(hidden)]
     pub fn of(data_type: &dyn WorkloadType, mut keys: Keys, transaction: &Transaction) -> Objects {
         if data_type.properties().overwrites {
             keys.limit_auto(AUTO_OVERWRITES);
@@ -90,23 +89,19 @@ impl Objects {
         Objects { source: Some(source), ..empty }
     }
 
-    #[doc(hidden)]
     pub fn source(&self) -> Option<&dyn RequestSource> {
         self.source.as_deref()
     }
 
-    #[doc(hidden)]
     pub fn with_canaries(self, canaries: Option<Canaries>) -> Objects {
         Objects { canaries: canaries.map(Mutex::new), ..self }
     }
 
-    #[doc(hidden)]
     pub fn canaries(&self) -> Option<MutexGuard<'_, Canaries>> {
         Some(self.canaries.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Call after [`Objects::with_canaries`].
-    #[doc(hidden)]
     pub fn with_write_once(self, writer: Option<WriteOnce>) -> Objects {
         if writer.as_ref().is_some_and(|it| it.share == Share::All) {
             self.lock().write_once();
@@ -115,13 +110,11 @@ impl Objects {
         Objects { write_once: writer.map(Mutex::new), ..self }
     }
 
-    #[doc(hidden)]
     pub fn write_once(&self) -> Option<MutexGuard<'_, WriteOnce>> {
         Some(self.write_once.as_ref()?.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// The write of a write-once key that is due at a node that has just acknowledged a write.
-    #[doc(hidden)]
     pub fn write_to_new_key(&self, node: &Name) -> Option<Request> {
         let new_key = || {
             let mut keys = self.lock();
@@ -137,7 +130,6 @@ impl Objects {
     }
 
     /// For `key-choice: targeted`.
-    #[doc(hidden)]
     pub fn with_targeting(self, is_targeted: bool) -> Objects {
         let targeting = is_targeted.then(|| Mutex::new(Targeting::new(&self.lock())));
         Objects { targeting, ..self }
@@ -149,7 +141,6 @@ impl Objects {
 
     /// A client's next operation of this kind. `slot` is a uniform choice, which targeting replaces.
     /// `is_returning` says that the client's node has failed one of its latest requests.
-    #[doc(hidden)]
     pub fn choose(
         &self,
         f: &Function,
@@ -165,13 +156,11 @@ impl Objects {
     }
 
     /// Call after each acknowledged write of the workload.
-    #[doc(hidden)]
     pub fn acknowledged(&self, key: &Name) {
         self.targeting().into_iter().for_each(|mut it| it.acknowledged(key));
     }
 
     /// Keeps further writes from hiding the state of a key with a violation.
-    #[doc(hidden)]
     pub fn add_violated(&self, key: &Name) {
         let mut violated = self.violated.lock().unwrap_or_else(PoisonError::into_inner);
         if !violated.contains(key) {
@@ -180,13 +169,11 @@ impl Objects {
         }
     }
 
-    #[doc(hidden)]
     pub fn violated(&self) -> Vec<Name> {
         self.violated.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// The canary write that is due at a node that has just acknowledged a write.
-    #[doc(hidden)]
     pub fn canary_write(&self, node: &Name) -> Option<Request> {
         let request = self.canaries()?.next_write(node, || self.lock().extra())?;
         Some(self.announced(request))
@@ -228,13 +215,11 @@ impl Objects {
     }
 
     /// What precedes the name in a [`manual_key`](Objects::manual_key).
-    #[doc(hidden)]
     pub fn manual_prefix(&self) -> String {
         self.lock().manual_prefix()
     }
 
     /// A key that the workload never writes. The final reads and the cleanup include it.
-    #[doc(hidden)]
     pub fn manual_key(&self, name: &str) -> Name {
         self.lock().manual(name)
     }
@@ -250,7 +235,6 @@ impl Objects {
     }
 
     /// An operation of this kind on a key that may have retired.
-    #[doc(hidden)]
     pub fn request_for(&self, key: &Name, f: &Function, random: &mut dyn RngCore) -> Request {
         if let Some(request) = self.source().and_then(|source| source.write_to(key, random)) {
             return request;
@@ -305,12 +289,10 @@ impl Objects {
     }
 
     /// From now on, remembers the keys for which it generates writes.
-    #[doc(hidden)]
     pub fn track_writes(&self) {
         self.tracked.get_or_init(Mutex::default);
     }
 
-    #[doc(hidden)]
     pub fn tracked_writes(&self) -> BTreeSet<Name> {
         self.tracked
             .get()

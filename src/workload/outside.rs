@@ -14,7 +14,6 @@ static OUTSIDE: Mutex<Vec<&'static dyn WorkloadType>> = Mutex::new(Vec::new());
 
 impl DataType {
     /// Types are equal by name, so an outside type behaves like the built-in one of its name, if any.
-    #[doc(hidden)]
     pub fn implementation(&'static self) -> &'static dyn WorkloadType {
         let is_of_self = |it: &&dyn WorkloadType| ptr::eq(it.info(), self);
         if let Some(built_in) = workload::all().find(is_of_self) {

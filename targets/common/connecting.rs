@@ -12,7 +12,6 @@ use tokio::time::{Instant, timeout_at};
 
 /// A limit on the connections to each server, and the concurrency that keeps within it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ConnectionLimit {
     pub per_server: usize,
     /// The most operations in flight for the clients of each node.

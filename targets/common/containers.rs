@@ -23,7 +23,6 @@ pub fn set_virtual_hosts(hosts: BTreeMap<String, BTreeSet<Ipv4Addr>>) {
 
 /// A node or a supporting service, as the other containers know it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Container {
     /// Its name in faults, and in [`Cluster::nodes`] if it is there.
     pub name: Name,

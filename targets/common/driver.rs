@@ -121,7 +121,6 @@ pub enum TableState {
 
 /// Why [`Driver::create_tables`] failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
 pub enum CreateError {
     /// The cluster is still forming, which can take minutes.
     #[error("{0}")]
@@ -139,7 +138,6 @@ impl From<String> for CreateError {
 
 /// The messages that the servers of a cluster have sent.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-#[non_exhaustive]
 pub struct MessageCounts {
     /// From a node to a node, whether or not they arrived.
     pub between_nodes: u64,

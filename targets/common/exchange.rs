@@ -11,7 +11,6 @@ use splitbrain_checkers::history::Name;
 
 /// One request in the user's own terms, with its response. Neither text is masked or shortened yet.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Exchange {
     /// The node that the request was sent to.
     pub node: Name,
@@ -34,7 +33,6 @@ impl Default for ClientId {
 
 /// The IDs by which a server recognises a retry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Ids {
     pub client: u64,
     /// Increases with every request of any client. It fits a JSON number.

@@ -11,7 +11,6 @@ pub(crate) const CONNECT_LIMIT: Duration = Duration::from_secs(3);
 /// Three independent facts about a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Roles {
     /// It counts towards majorities, or decides failovers.
     pub votes: bool,
@@ -37,7 +36,6 @@ impl Roles {
 /// A server's part in replication.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-#[non_exhaustive]
 pub enum Replication {
     /// It is a primary or the leader.
     Primary,
@@ -55,7 +53,6 @@ impl Replication {
 
 /// How much of a replication log a server has. Offsets in different logs are not comparable.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct Position {
     /// Empty if the cluster has only one log.
     pub log: String,
@@ -71,7 +68,6 @@ impl Position {
 
 /// What a server reports about itself, as far as its protocol allows.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Status {
     /// The built-in target or the driver that fits the server, such as `galera`.
     pub variant: Option<&'static str>,
@@ -100,7 +96,6 @@ pub struct Status {
 
 /// One server of a cluster. Most protocols report only some of these fields.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Member {
     /// The vendor's term for it, such as `replica`, `arbiter` or `sentinel`.
     pub kind: String,

@@ -4,7 +4,6 @@ use splitbrain_checkers::history::Name;
 
 /// One server's response to a query for its options.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct ServerOptions {
     /// The node that responded. For a sentinel's options, that may be a supporting node.
     pub node: Name,

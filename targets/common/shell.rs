@@ -12,7 +12,6 @@ pub const NAME: &str = "shell";
 
 /// Also stands in for the driver of a target that has none.
 #[derive(Default)]
-#[non_exhaustive]
 pub struct NullDriver;
 
 impl NullDriver {

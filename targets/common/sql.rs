@@ -11,7 +11,6 @@ pub use datum::{Datum, Operator, TypedRows};
 
 /// The SQL syntax of a protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Dialect {
     /// Placeholders are `$1`, `$2`, ...
     Postgres,
@@ -32,7 +31,6 @@ impl Dialect {
 
 /// The server that a transaction goes to, and whether it may write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Access {
     /// At a writable server.
     Write,
@@ -54,7 +52,6 @@ pub struct Rows {
 
 /// Why a statement failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum ErrorKind {
     /// A serialization failure, a deadlock, or a lock that was not granted in time (`NOWAIT`, lock timeout).
     Conflict,

@@ -18,7 +18,6 @@ pub(crate) const PLAIN_NAME: &str = "registers";
 
 /// What a driver may create, for the user's confirmation.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Footprint {
     /// What the database has for each key, in the plural: `keys`, `topics`.
     pub keys: &'static str,
@@ -39,7 +38,6 @@ impl Footprint {
 
 /// Whether a driver may use one of its tables as it exists in a cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum TableFit {
     Missing,
     /// It has the driver's schema, and no data without the [`KEY_PREFIX`].

@@ -8,7 +8,6 @@ use splitbrain_checkers::history::Name;
 
 /// A supervised process has exited by itself.
 #[derive(Debug, Clone)]
-#[non_exhaustive]
 pub struct ProcessExit {
     /// The node whose calls it made.
     pub node: Name,

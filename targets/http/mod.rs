@@ -47,7 +47,6 @@ use self::call::Link;
 use self::client::HttpClient;
 use self::etcd_members::EtcdMembers;
 use self::first_use::FirstUse;
-#[doc(hidden)]
 pub use self::grpc::proto_files;
 use self::leader::Leader;
 use self::operation::Operation;

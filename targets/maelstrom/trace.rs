@@ -27,7 +27,6 @@ const LONGEST_TEXT: usize = 4096;
 
 /// One message between two nodes, or between a node and a service.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct TracedMessage {
     pub sent: Time,
     /// When it reached the destination's bridge. `None` if it did not while messages were recorded.
@@ -43,7 +42,6 @@ pub struct TracedMessage {
 
 /// The recorded messages of a run.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct Trace {
     /// In the order of their recording.
     pub messages: Vec<TracedMessage>,

@@ -2,7 +2,7 @@
 //! is included by its path, because only this package depends on the libraries.
 
 #[allow(dead_code, unused_imports, reason = "the controller uses the rest")]
-#[path = "../../src/spec/target/url/mod.rs"]
+#[path = "../../src/spec/cluster/url/mod.rs"]
 mod url;
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};

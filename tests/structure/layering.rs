@@ -82,7 +82,7 @@ fn each_stage_of_the_planner_uses_only_earlier_ones() {
         "registry",
         "yaml",
         "rules",
-        "target",
+        "cluster",
         "workload",
         "format",
         "load",

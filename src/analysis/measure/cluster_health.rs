@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use splitbrain_spec::Survey;
-use splitbrain_spec::target::health::{Comparison, FinalHealth};
+use splitbrain_spec::cluster::health::{Comparison, FinalHealth};
 use splitbrain_store::{CLUSTER, RunFolder};
 
 /// The field `cluster` of `summary.json`.

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use splitbrain_sandbox::HostPath;
 use splitbrain_sandbox::data_paths::{DATA_ROOT, SHARED};
-use splitbrain_spec::target::hooks::Hooks;
+use splitbrain_spec::cluster::hooks::Hooks;
 use splitbrain_store::SETUP_LOG;
 use splitbrain_support::error::HarnessFault;
 use splitbrain_support::secrets::Secrets;

@@ -15,7 +15,6 @@ use splitbrain_spec::workload::expect::{Limit, Quantity};
 /// A row of the scorecard.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-#[non_exhaustive]
 pub enum FaultClass {
     /// Partitions and slow links. The CAP verdict comes from this class
     Network,

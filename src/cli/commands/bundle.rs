@@ -11,7 +11,7 @@ use splitbrain_campaign::bundle::{Bundle, Control, Options, Verification, replac
 use splitbrain_campaign::hunt::{Failure, Record, report};
 use splitbrain_campaign::recorded::{self, Kind};
 use splitbrain_plan::{Planner, load_target_spec, load_with_command, stored_secrets};
-use splitbrain_spec::target::versions::Build;
+use splitbrain_spec::cluster::versions::Build;
 use splitbrain_spec::{RunRequest, RunSpec, TargetRef};
 use splitbrain_store::{ROUND_RESULTS, RunFolder, create_unique, private};
 use splitbrain_support::exit::Exit;

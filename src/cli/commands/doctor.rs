@@ -5,7 +5,7 @@ mod target_file;
 
 use splitbrain_backend::attach::{self, discovery};
 use splitbrain_backend::doctor::{Check, Status, examine, healthy, render};
-use splitbrain_spec::target::harm;
+use splitbrain_spec::cluster::harm;
 use splitbrain_spec::{FailoverFlags, Reach, TargetRef, TargetSource, TargetSpec};
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::Screen;

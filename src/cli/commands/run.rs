@@ -374,7 +374,6 @@ pub(super) fn say(settings: &RunSettings, conclusion: &Conclusion) -> Exit {
 }
 
 /// The summary and, if that was asked, how much of a year so many cuts would take.
-#[doc(hidden)]
 pub fn print_summary(data: &RunData, cuts_per_year: Option<u32>) {
     print_sentences(yearly_downtimes([data], cuts_per_year));
     print!("{}", terminal(data, Screen::stdout()));

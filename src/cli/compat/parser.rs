@@ -36,7 +36,6 @@ impl Cli {
 /// under partitions as CP, AP or neither.
 #[derive(Debug, Parser)]
 #[command(name = "splitbrain", version, max_term_width = COLUMNS, after_help = AFTER_HELP)]
-#[non_exhaustive]
 pub struct CommandLine {
     /// Log to standard error (-v: events, -vv: everything)
     #[arg(short, long, action = clap::ArgAction::Count, global = true)]
@@ -46,7 +45,6 @@ pub struct CommandLine {
 }
 
 #[derive(Debug, Subcommand)]
-#[non_exhaustive]
 pub enum AnyCommand {
     #[command(flatten)]
     Basic(Box<BasicCommand>),
@@ -102,7 +100,6 @@ const HUNT: &str = "hunt";
 
 /// A [`Command`] with its [`RunOptions`] and [`HuntOptions`], as far as it takes them.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct BasicCommand {
     pub command: Command,
     pub options: RunOptions,

@@ -11,7 +11,7 @@ use splitbrain_injectors::{clock, disk};
 use splitbrain_install::{for_this_host, is_satisfied};
 use splitbrain_plan::{Mistakes, Planner, Registry, load_recipe_needs, load_target_spec};
 use splitbrain_sandbox::MemoryGroups;
-use splitbrain_spec::target::versions::Build;
+use splitbrain_spec::cluster::versions::Build;
 use splitbrain_spec::{
     Need, RunRequest, RunSpec, TargetRef, TargetSpec, Tolerance, built_in, quoted,
 };

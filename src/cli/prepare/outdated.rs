@@ -4,7 +4,7 @@ use std::path::Path;
 
 use splitbrain_plan::load_minimum_version;
 use splitbrain_run::observe::versions::printed;
-use splitbrain_spec::target::versions::{MinimumVersion, Version};
+use splitbrain_spec::cluster::versions::{MinimumVersion, Version};
 use splitbrain_spec::{TargetRef, TargetSpec, quoted};
 use splitbrain_support::screen;
 use splitbrain_targets::tools;

@@ -44,7 +44,6 @@ pub struct Server {
 /// The recipe as rendered for one node and one choice of all settings.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct Configuration {
     pub node: Name,
     pub settings: Settings,

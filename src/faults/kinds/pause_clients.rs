@@ -43,13 +43,11 @@ pub trait Pausable: Send + Sync {
 }
 
 impl FaultSpec {
-    #[doc(hidden)]
     pub fn pauses_clients(&self) -> bool {
         self.fault == PAUSE_CLIENTS.name
     }
 
     /// Replaces `pause: clients` with `pause-clients: one`, unless a node has that name.
-    #[doc(hidden)]
     pub fn with_client_pause(self, cluster: &[Name]) -> FaultSpec {
         let names_clients = matches!(self.named_nodes(), [word] if is_clients(word, cluster));
         if self.fault != PAUSE.name || !names_clients {

@@ -39,12 +39,10 @@ pub type Settings = BTreeMap<String, String>;
 
 /// A change of a node's settings.
 #[derive(Debug, Clone, PartialEq)]
-#[non_exhaustive]
 pub struct Reconfiguration {
     /// The settings to change. The others keep the values that the node has.
     pub set: Settings,
     /// Every configuration that the change can lead to.
-    #[doc(hidden)]
     pub outcomes: Vec<Configuration>,
 }
 

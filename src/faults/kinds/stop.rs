@@ -33,7 +33,6 @@ const KILLED: &str = "some processes did not exit on the stop signal and were ki
 
 impl FaultRecord {
     /// Whether a shutdown of this fault ended in SIGKILL.
-    #[doc(hidden)]
     pub fn became_kill(&self) -> bool {
         self.seen.contains(KILLED)
     }

@@ -136,7 +136,6 @@ fn or(nodes: Vec<Name>, otherwise: &[Name]) -> Vec<Name> {
     if nodes.is_empty() { otherwise.to_vec() } else { nodes }
 }
 
-#[doc(hidden)]
 impl Topology {
     /// With roles such as `n3=v n4=dc`, by their initials.
     pub fn stating(self, roles: &str) -> Topology {

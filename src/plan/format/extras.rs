@@ -8,11 +8,11 @@ use serde_json::Value;
 use splitbrain_checkers::history::Name;
 use splitbrain_faults::BaselineNetwork;
 use splitbrain_faults::format::is_default;
+use splitbrain_spec::cluster::admin::Commands;
+use splitbrain_spec::cluster::hooks::Hooks;
+use splitbrain_spec::cluster::versions::Versions;
 use splitbrain_spec::command::UserCommand;
 use splitbrain_spec::config::{Config, ServerInput};
-use splitbrain_spec::target::admin::Commands;
-use splitbrain_spec::target::hooks::Hooks;
-use splitbrain_spec::target::versions::Versions;
 use splitbrain_spec::workload::data::Data;
 use splitbrain_spec::{
     ApiServerSite, ContainerSpec, Daemon, Decisions, LogErrors, NodeRole, Overrides, PodSite,

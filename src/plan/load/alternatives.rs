@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use splitbrain_spec::{NodeRole, PhaseSpec, Topology, WorkloadSpec, built_in};
 
 use crate::arguments::Arguments;
+use crate::cluster::recipe::{Recipe, range};
 use crate::registry::Registry;
 use crate::rules::{self, Cluster, Problem, Subject, Unclear};
-use crate::target::recipe::{Recipe, range};
 use crate::workload::{self, adapt};
 use crate::yaml::fields::Reader;
 

@@ -11,8 +11,8 @@ use splitbrain_support::document::source::{Place, Source};
 use splitbrain_support::names::{advice, hint, listed, misspelt};
 
 use super::kinds::Kind;
+use crate::cluster::compose;
 use crate::registry::Registry;
-use crate::target::compose;
 use crate::yaml::fields::Reader;
 
 /// A workload or target that was found.

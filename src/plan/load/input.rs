@@ -12,11 +12,11 @@ use splitbrain_targets::shell;
 use super::files::{self, Found};
 use super::kinds::Kind;
 use crate::arguments::{Arguments, COMMAND_LINE};
+use crate::cluster::maelstrom::use_program;
+use crate::cluster::recipe::parent_file::{self, Parents};
+use crate::cluster::recipe::{self, Recipe};
+use crate::cluster::{attached, compose, login};
 use crate::registry::Registry;
-use crate::target::maelstrom::use_program;
-use crate::target::recipe::parent_file::{self, Parents};
-use crate::target::recipe::{self, Recipe};
-use crate::target::{attached, compose, login};
 use crate::yaml::fields::{EXTENSION, Reader};
 
 /// A file that was found and parsed.

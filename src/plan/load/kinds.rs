@@ -10,8 +10,8 @@ use splitbrain_support::document::source::Source;
 use splitbrain_support::document::{Kind as Value, Node};
 use splitbrain_support::names::misspelt;
 
+use crate::cluster::{attached, compose, recipe};
 use crate::registry::Registry;
-use crate::target::{attached, compose, recipe};
 use crate::workload;
 
 /// A valid workload has the first of these fields and usually another, so a single typo cannot hide it.

@@ -7,7 +7,7 @@ use splitbrain_workload::types::shell::{Shell, setting_variable};
 
 use super::Context;
 use super::node_count::Assignment;
-use crate::target::recipe::Recipe;
+use crate::cluster::recipe::Recipe;
 use crate::workload::members::Selected;
 use crate::yaml::fields::Reader;
 

@@ -27,20 +27,20 @@ pub mod vary;
 use std::collections::BTreeSet;
 
 use input::{Read, open_recipe};
+use splitbrain_spec::cluster::versions::MinimumVersion;
 use splitbrain_spec::command::UserCommand;
-use splitbrain_spec::target::versions::MinimumVersion;
 use splitbrain_spec::{
     Need, NodeSpec, RunRequest, RunSpec, TargetRef, TargetSpec, WorkloadSpec, built_in,
 };
 use splitbrain_support::document::mistakes::Mistakes;
 
 use crate::arguments::Arguments;
+use crate::cluster::attached::kube::Proposal;
+use crate::cluster::attached::with_nodes;
+use crate::cluster::matrix::{Claim, Labels, Row};
+use crate::cluster::recipe::Recipe;
 use crate::registry::Registry;
 use crate::rules::{Cluster, Subject};
-use crate::target::attached::kube::Proposal;
-use crate::target::attached::with_nodes;
-use crate::target::matrix::{Claim, Labels, Row};
-use crate::target::recipe::Recipe;
 use crate::workload::expectations;
 use crate::workload::maelstrom::MaelstromRun;
 use crate::yaml::fields::Reader;

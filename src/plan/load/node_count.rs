@@ -6,9 +6,9 @@ use splitbrain_faults::kinds::restart::Settings;
 use splitbrain_spec::Note;
 
 use super::input::Read;
+use crate::cluster::layer::NodeCount;
+use crate::cluster::recipe::{Recipe, range};
 use crate::rules::Cluster;
-use crate::target::layer::NodeCount;
-use crate::target::recipe::{Recipe, range};
 use crate::workload::{Draft, own_target};
 
 /// `NAME=VALUE`, and its position.

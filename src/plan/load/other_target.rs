@@ -7,7 +7,7 @@ use splitbrain_spec::{Member, Note};
 use splitbrain_support::document::source::Source;
 
 use super::node_count::Assignment;
-use crate::target::recipe::Recipe;
+use crate::cluster::recipe::Recipe;
 use crate::workload::own_target::{name, not_applied};
 use crate::yaml::fields::Reader;
 

@@ -13,8 +13,8 @@ use splitbrain_support::document::{Kind, Node};
 
 use super::Loaded;
 use super::join::join;
+use crate::cluster::recipe::Condition;
 use crate::rules::{self, Cluster, Subject, Unclear, admin};
-use crate::target::recipe::Condition;
 use crate::workload::{self, Draft, adapt, data, phases};
 use crate::yaml::fields::Reader;
 

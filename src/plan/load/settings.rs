@@ -7,8 +7,8 @@ use splitbrain_support::document::Node;
 use splitbrain_support::document::mistakes::Mistakes;
 
 use super::from_recipe;
+use crate::cluster::recipe::range::is_range;
 use crate::registry::Registry;
-use crate::target::recipe::range::is_range;
 
 #[derive(Debug, PartialEq, Eq, Serialize)]
 pub struct Setting {

@@ -4,7 +4,7 @@ use splitbrain_support::document::Entry;
 
 use super::input::Read;
 use super::node_count::{Assignment, assigns};
-use crate::target::recipe::{Recipe, range};
+use crate::cluster::recipe::{Recipe, range};
 use crate::workload::checks::{ISOLATION, LEVEL};
 use crate::workload::{Draft, FIELDS};
 

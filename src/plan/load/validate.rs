@@ -9,9 +9,9 @@ use splitbrain_spec::{TargetSpec, WorkloadSpec};
 use super::input::Read;
 use super::read::Configured;
 use super::{Context, alternatives, extension};
+use crate::cluster::fault_options;
+use crate::cluster::recipe::Recipe;
 use crate::rules::{self, Problem, Subject};
-use crate::target::fault_options;
-use crate::target::recipe::Recipe;
 use crate::workload::script::sql;
 use crate::workload::{Draft, expectations, fault_flag, regions, verdict};
 

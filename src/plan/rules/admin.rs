@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use splitbrain_checkers::history::Name;
 use splitbrain_faults::kinds::admin::{ADMIN, OPERATION, TO, TRANSFER_LEADER};
 use splitbrain_faults::{Choice, FaultSpec, FaultTarget, Role, Spelling};
-use splitbrain_spec::target::admin::takes_successor;
+use splitbrain_spec::cluster::admin::takes_successor;
 use splitbrain_spec::{TargetSpec, WorkloadSpec};
 use splitbrain_support::names::instead_of;
 

@@ -13,7 +13,7 @@ use super::super::{
     Able, Behaviour, Claim, Mistakes, Registry, Row, Source, load_matrix, load_spec,
 };
 use super::{TARGET, WORKLOAD, built_in, good, registry, server, with};
-use crate::target::recipe;
+use crate::cluster::recipe;
 use crate::yaml::fields::Reader;
 
 #[test]

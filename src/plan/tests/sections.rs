@@ -3,7 +3,7 @@
 use splitbrain_spec::TargetSpec;
 use splitbrain_targets::TARGETS;
 
-use crate::target::{attached, layer, recipe};
+use crate::cluster::{attached, layer, recipe};
 
 const ATTACH: &str = " --attach 127.0.0.1:7001";
 

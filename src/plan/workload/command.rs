@@ -7,7 +7,7 @@ use splitbrain_spec::quoted;
 use splitbrain_support::document::{Kind, Node};
 
 use super::script::shell;
-use crate::target::recipe::texts;
+use crate::cluster::recipe::texts;
 use crate::yaml::fields::{Field, Fields, Reader, Schema};
 use crate::yaml::shape::Shape;
 use crate::yaml::values;

@@ -113,7 +113,7 @@ pub const FIELDS: [Field; 47] = [
     replication::LOSES,
     ("target", "etcd", Shape::Text),
     ("set", "{ read: serializable }", Shape::Named(&Shape::Text)),
-    crate::target::config::FIELD,
+    crate::cluster::config::FIELD,
     ("control", "{ set: { read: linearizable } }", Shape::Fields(&CONTROL)),
     script::SETUP,
     script::sql::TRANSACTIONS,

@@ -9,7 +9,7 @@ use super::command;
 use super::script::code::CODE;
 use super::script::shell::{ENV, SHELL};
 use crate::arguments::{Arguments, Named};
-use crate::target::config;
+use crate::cluster::config;
 use crate::yaml::fields::{Fields, Reader, Schema};
 use crate::yaml::shape::Shape;
 

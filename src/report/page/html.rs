@@ -107,7 +107,6 @@ struct Page<'a> {
 }
 
 /// The page.
-#[doc(hidden)]
 pub fn html(data: &RunData) -> Result<String, HtmlError> {
     let mut result = TestResult::of_run(data);
     // This page is read apart from the run's directory, which the command needs.

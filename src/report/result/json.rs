@@ -38,7 +38,6 @@ struct VerdictFile<'a> {
 }
 
 /// `findings.json`: every checker's finding with its witness.
-#[doc(hidden)]
 pub fn findings(data: &RunData) -> Result<String, serde_json::Error> {
     let entries = data.findings.iter().map(|result| {
         let shown = result.validity.witness().map(|it| data.with_circumstances(it));
@@ -50,7 +49,6 @@ pub fn findings(data: &RunData) -> Result<String, serde_json::Error> {
 }
 
 /// `verdict.json`: outcome, scope, verdict, availability, convergence, ladder, staleness, limits and partitions.
-#[doc(hidden)]
 pub fn verdict(data: &RunData) -> Result<String, serde_json::Error> {
     let promises = data.promises.as_ref();
     serde_json::to_string_pretty(&VerdictFile {

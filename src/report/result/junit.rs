@@ -11,7 +11,6 @@ use super::{Case, TestResult};
 pub use crate::compat::junit::without_verdict;
 
 /// The file of a run.
-#[doc(hidden)]
 pub fn junit(data: &RunData) -> Result<String, SerializeError> {
     document(&TestResult::of_run(data))
 }

@@ -69,7 +69,6 @@ pub fn milliseconds(time: f64) -> String {
 
 /// The answer in words, with what the slowest clients saw at each distance. Every line ends with a line
 /// break.
-#[doc(hidden)]
 pub fn terminal(data: &RunData, cost: &Cost, screen: Screen) -> String {
     let line = |name: &str, cells: &[String]| text::row((name, NAME), cells, STEP, screen.columns);
     let mut lines = vec![screen.soft(&line("round-trip time", &distances(cost)))];

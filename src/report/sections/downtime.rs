@@ -54,7 +54,6 @@ pub struct DowntimeRow {
 
 /// For each fault window, how long no node served reads and how long none served writes. `-` if there
 /// were too few operations to tell.
-#[doc(hidden)]
 pub fn cluster(data: &RunData) -> Vec<[String; 2]> {
     let all = data.downtimes(Estimate::Measured);
     let row = |fault: usize| {
@@ -226,7 +225,6 @@ fn total(downtime: &Downtime) -> String {
 }
 
 /// One row for each fault, node and class that had an outage.
-#[doc(hidden)]
 pub fn rows(data: &RunData) -> Vec<DowntimeRow> {
     let outages = data.outages();
     let mut rows = Vec::new();
@@ -285,7 +283,6 @@ impl Longest {
 
 /// How many of the run's longest cluster downtime fit into a year's error budget. Empty if the
 /// cluster was never down.
-#[doc(hidden)]
 pub fn a_year(data: &RunData) -> String {
     let longest = Longest::of_cluster(data).filter(|it| !it.total.is_zero());
     let Some(Longest { total, is_ongoing, class }) = longest else { return String::new() };
@@ -299,7 +296,6 @@ pub fn a_year(data: &RunData) -> String {
 }
 
 /// The yearly downtime from `faults` faults like the worst one of the run.
-#[doc(hidden)]
 pub fn of_cuts_a_year(data: &RunData, faults: u32) -> String {
     let kind = data.stretch();
     let such = text::count(faults as usize, &format!("such {kind}"), &format!("such {kind}s"));

@@ -22,7 +22,6 @@ pub struct RegionRow {
     pub operations: String,
 }
 
-#[doc(hidden)]
 pub fn rows(data: &RunData) -> Vec<RegionRow> {
     let row = |region: Region| RegionRow {
         node: if region.leads {
@@ -49,7 +48,6 @@ pub(crate) fn placement(data: &RunData) -> Option<String> {
 }
 
 /// The table in so many lines at most; nothing if the run had no regions.
-#[doc(hidden)]
 pub fn table(data: &RunData, room: usize, screen: Screen) -> Vec<String> {
     let line = |name: &str, cells: [&str; 3]| text::row((name, NAME), &cells, CELL, screen.columns);
     let rows = rows(data);
@@ -69,7 +67,6 @@ pub fn table(data: &RunData, room: usize, screen: Screen) -> Vec<String> {
 }
 
 /// All of the table, with where its distances come from. Every line ends with a line break.
-#[doc(hidden)]
 pub fn terminal(data: &RunData, screen: Screen) -> String {
     let target = text::plain(&data.scope.target_and_version());
     let about = format!("{target}: latency by region");

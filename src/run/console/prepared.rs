@@ -1,7 +1,7 @@
 //! Which faults a cluster that is up can be given. Some need it to have been started for them.
 
 use splitbrain_faults::{FaultSpec, NodeState, RecoveredBy};
-use splitbrain_spec::target::harm::{self, Foresight};
+use splitbrain_spec::cluster::harm::{self, Foresight};
 use splitbrain_spec::{RunSpec, Site, TargetSpec};
 
 /// Why the only fault of `wanted` cannot be injected into the cluster that `running` started.

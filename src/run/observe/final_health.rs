@@ -5,7 +5,7 @@ use std::time::Duration;
 use splitbrain_backend::attach::discovery;
 use splitbrain_checkers::history::Time;
 use splitbrain_drivers::hints::names_a_grant;
-use splitbrain_spec::target::health::{Comparison, FinalHealth, NodeHealth, Offsets};
+use splitbrain_spec::cluster::health::{Comparison, FinalHealth, NodeHealth, Offsets};
 use splitbrain_spec::{WorkloadSpec, waits};
 use splitbrain_store::CLUSTER;
 use splitbrain_support::clock::Clock;

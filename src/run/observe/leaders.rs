@@ -130,7 +130,6 @@ impl Drop for LeaderSampler {
 }
 
 /// Samples each node of a simulated store on this thread.
-#[doc(hidden)]
 pub async fn sample_simulated(
     plan: &RunSpec,
     driver: &dyn Driver,

@@ -11,7 +11,7 @@ use splitbrain_drivers as drivers;
 use splitbrain_install as install;
 use splitbrain_sandbox::HostPath;
 use splitbrain_spec::RunSpec;
-use splitbrain_spec::target::versions::{Build, Version, Versions};
+use splitbrain_spec::cluster::versions::{Build, Version, Versions};
 use splitbrain_store::RunRecord;
 use splitbrain_support::error::HarnessFault;
 use splitbrain_targets::driver::Driver;

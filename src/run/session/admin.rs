@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use splitbrain_backend::cluster::RunningNode;
 use splitbrain_checkers::history::Name;
 use splitbrain_faults::kinds::admin::Operator;
-use splitbrain_spec::target::admin::{Commands, SUCCESSOR, takes_successor};
+use splitbrain_spec::cluster::admin::{Commands, SUCCESSOR, takes_successor};
 use splitbrain_support::text;
 use tokio::time::timeout;
 

@@ -45,13 +45,10 @@ pub struct NodeDisk {
     /// Added to every seed, so that no two disks fail alike.
     number: u64,
     /// The volumes that its node writes to together with others.
-    #[doc(hidden)]
     pub shared: Vec<Arc<SharedDisk>>,
     /// Identifies its node to those volumes.
-    #[doc(hidden)]
     pub writer: u64,
     /// The files of the cluster that no disk covers.
-    #[doc(hidden)]
     pub outside: Arc<OutsideFiles>,
 }
 
@@ -168,7 +165,6 @@ impl NodeDisk {
     }
 
     /// See [`Disk::discard_writes_of`].
-    #[doc(hidden)]
     pub async fn discard_writes_of(
         &self,
         writers: &[u64],
@@ -216,7 +212,6 @@ impl NodeDisk {
     }
 
     /// Suspends all faults and breakpoints while the harness itself uses the disk. The node must be down.
-    #[doc(hidden)]
     pub async fn without_faults<T>(
         &self,
         work: impl Future<Output = io::Result<T>>,
@@ -248,7 +243,6 @@ impl NodeDisk {
     }
 
     /// See [`Disk::truncate`].
-    #[doc(hidden)]
     pub async fn truncate(
         &self,
         pattern: &str,
@@ -264,13 +258,11 @@ impl NodeDisk {
     }
 
     /// See [`Disk::take_call_counts`].
-    #[doc(hidden)]
     pub async fn take_call_counts(&self) -> io::Result<CallCounts> {
         self.ask(DiskRequest::TakeCallCounts).await
     }
 
     /// See [`Disk::arm`]. Also returns a future that resolves to the matching path at the hit.
-    #[doc(hidden)]
     pub async fn arm(
         &self,
         breakpoint: Breakpoint,

@@ -52,7 +52,6 @@ impl SandboxLinks {
     }
 
     /// Opens the injector on the first call, which runs iptables. Call it before the timeline starts.
-    #[doc(hidden)]
     pub fn injector(&self) -> Result<Arc<ProbedLinks>, LinksError> {
         let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(links) = &*opened {
@@ -65,7 +64,6 @@ impl SandboxLinks {
     }
 
     /// The links between hosts that make up these links, whose ends are nodes or `clients`.
-    #[doc(hidden)]
     pub fn with_client_hosts(&self, impairments: &[(Link, Impairment)]) -> Vec<(Link, Impairment)> {
         let hosts = self.network.hosts();
         let between_hosts = impairments.iter().flat_map(|(link, it)| {
@@ -75,7 +73,6 @@ impl SandboxLinks {
     }
 
     /// Impairs these links between hosts at one instant, on top of other faults.
-    #[doc(hidden)]
     pub fn inject(&self, impairments: Vec<(Link, Impairment)>) -> Result<Worse, LinksError> {
         let fault = self.injector()?.inject(impairments)?;
         // In a large cluster, a short fault could fall between two ticks.
@@ -84,7 +81,6 @@ impl SandboxLinks {
     }
 
     /// Heals a fault, waits for the packets that it delayed, and verifies it.
-    #[doc(hidden)]
     pub fn heal(&self, fault: Worse) -> Result<Observed, LinksError> {
         self.injector()?.heal(fault)
     }

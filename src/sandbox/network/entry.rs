@@ -29,14 +29,12 @@ impl Network {
     }
 
     /// Like [`Network::enter`], for the thread of a node's clients: enters their host if they have one.
-    #[doc(hidden)]
     pub fn enter_as_client(&self, node: &str) -> io::Result<()> {
         let host = client_host(node);
         self.enter(if self.hosts.has(&host) { &host } else { node })
     }
 
     /// What the user's command needs to enter its host, if there is one. It keeps the machine's name.
-    #[doc(hidden)]
     pub fn command_entry(&self) -> io::Result<Option<NodeEntry>> {
         if !self.hosts.has(&COMMAND_HOST.into()) {
             return Ok(None);
@@ -62,7 +60,6 @@ impl Network {
     }
 
     /// As [`Network::entry`], for a command whose writes are not the server's.
-    #[doc(hidden)]
     pub fn untraced_entry(&self, node: &str) -> NodeEntry {
         let node = self.node(node);
         NodeEntry {
@@ -77,7 +74,6 @@ impl Network {
     }
 
     /// Call it before the node starts.
-    #[doc(hidden)]
     pub fn set_tracer(&mut self, node: &Name, tracer: Tracer) {
         self.tracers.insert(node.clone(), tracer);
     }
@@ -92,7 +88,6 @@ impl Network {
     }
 
     /// As [`Network::in_each_node`], for the client hosts too.
-    #[doc(hidden)]
     pub fn in_each_host<T: Send>(&self, work: impl Fn(&Name) -> T + Sync) -> Vec<T> {
         self.in_each(self.all_hosts(), work)
     }

@@ -16,7 +16,6 @@ pub(crate) fn hosts_of(node: &str) -> String {
 
 impl Network {
     /// Gives a node another host name and /etc/hosts. Call it before the node starts.
-    #[doc(hidden)]
     pub fn set_names(&mut self, node: &Name, host_name: &str, hosts: &str) -> io::Result<()> {
         for node in self.nodes.iter_mut().filter(|it| it.name == *node) {
             node.host_name = host_name.into();
@@ -40,7 +39,6 @@ impl Network {
     }
 
     /// Like [`answer_name`](Self::answer_name), for several names. All others resolve correctly.
-    #[doc(hidden)]
     pub fn answer_names(
         &self,
         node: &str,

@@ -38,7 +38,6 @@ impl Network {
 
     /// As [`Network::create`]. `all` has the nodes and then their client hosts, which get the same
     /// `sysctl` unless they [keep the defaults](Hosts::keeps_kernel_defaults).
-    #[doc(hidden)]
     pub fn create_with(
         inside: &Inside,
         sysctl: &BTreeMap<String, String>,
@@ -94,7 +93,6 @@ impl Network {
 
     /// Gives the calling thread's network namespace, which is that of `node`, Docker's defaults: ICMP
     /// sockets for every user, and a default route if it has a `gateway`.
-    #[doc(hidden)]
     pub fn set_up_container(node: &Name, gateway: Option<Ipv4Addr>) -> Result<(), NetworkError> {
         let last = Ids::current().last_group().min(i32::MAX.unsigned_abs());
         sysctl::write(node, "net.ipv4.ping_group_range", &format!("0 {last}"))?;
@@ -103,7 +101,6 @@ impl Network {
 
     /// Adds it to the calling thread's network namespace, which is that of `node`. It leads nowhere, but many
     /// servers find their own address through it.
-    #[doc(hidden)]
     pub fn add_default_route(node: &Name, gateway: Ipv4Addr) -> Result<(), NetworkError> {
         let resolvers = fs::read_to_string("/etc/resolv.conf").unwrap_or_default();
         if let Err(error) = run_ip(&unreachable_batch(&resolvers)) {
@@ -113,7 +110,6 @@ impl Network {
     }
 
     /// Applies settings to the calling thread's network namespace, which is that of `node`.
-    #[doc(hidden)]
     pub fn set_sysctl(
         node: &Name,
         settings: &BTreeMap<String, String>,

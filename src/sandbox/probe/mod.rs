@@ -111,7 +111,6 @@ impl Prober {
 
     /// As [`Prober::start`]. With `routes`, only those links are probed, each at the given address of its
     /// receiver. The reverse link must have the address from which the probes are sent.
-    #[doc(hidden)]
     pub fn start_on(
         stations: &[Station],
         routes: Option<&BTreeMap<Link, Ipv4Addr>>,
@@ -151,7 +150,6 @@ impl Prober {
     }
 
     /// Replaces the sockets of these stations, and translates all addresses from the next tick on.
-    #[doc(hidden)]
     pub fn relocate(&self, stations: &[Station], moves: Moves) -> Result<(), ProbeError> {
         let mut ends = BTreeMap::new();
         for station in stations {
@@ -236,7 +234,6 @@ impl Prober {
     }
 
     /// How many probes every link has been sent after `since`.
-    #[doc(hidden)]
     pub fn ticks_since(&self, since: Time) -> usize {
         let after = |sent: &Vec<Time>| sent.len() - sent.partition_point(|&time| time <= since);
         self.shared.lock().sent.iter().map(after).min().unwrap_or(0)
@@ -265,7 +262,6 @@ impl Prober {
     }
 
     /// Frees the probes that were sent before `time`.
-    #[doc(hidden)]
     pub fn discard_before(&self, time: Time) {
         self.shared.lock().discard_before(time);
     }

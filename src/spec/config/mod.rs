@@ -1,6 +1,6 @@
 //! The server's own options: the syntaxes of vendors' files, and what a plan records about them.
 //!
-//! `plan::target::config` applies them to a recipe, and `backend::cluster::read_back` verifies them.
+//! `plan::cluster::config` applies them to a recipe, and `backend::cluster::read_back` verifies them.
 
 pub mod failover;
 pub mod recorded;

@@ -42,7 +42,6 @@ pub fn schedule(phase: &Phase) -> Vec<(Duration, Moment)> {
     moments.into_iter().map(|(at, _, moment)| (at, moment)).collect()
 }
 
-#[doc(hidden)]
 impl Phase {
     pub fn cuts(&self) -> impl Iterator<Item = (&Partition, &[Name])> {
         let drawn: &[Vec<Name>] = match self {
@@ -68,7 +67,6 @@ impl Phase {
     }
 }
 
-#[doc(hidden)]
 impl NodeFault {
     pub fn turns(&self, phase: Duration) -> Vec<(Duration, Option<Duration>)> {
         FaultSpec::from(self).turns(phase).iter().map(|turn| (turn.from, turn.to)).collect()

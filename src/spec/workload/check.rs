@@ -45,14 +45,12 @@ impl Check {
     pub const EVENTUAL: Check = Check::Model("eventual");
 
     /// Whether it compares the replicas.
-    #[doc(hidden)]
     pub fn is_of_agreement(self) -> bool {
         [Check::Convergent, Check::EVENTUAL].contains(&self)
     }
 
     /// Whether it is a model that cannot stay available in a partition (Bailis and others, "Highly available
     /// transactions", VLDB 2014). Transactions get no CAP verdict, so isolation levels do not count.
-    #[doc(hidden)]
     pub fn needs_coordination(self) -> bool {
         [Check::Linearizable, Check::Model("sequential")].contains(&self)
     }
@@ -67,7 +65,6 @@ impl Check {
     ];
 
     /// The checks of a data type with their names.
-    #[doc(hidden)]
     pub fn applicable(data_type: &DataType, properties: &Properties) -> Vec<(&'static str, Check)> {
         let own = (!data_type.is_one_copy).then_some(data_type.model);
         let models = own.into_iter().chain(data_type.weaker.iter().copied());

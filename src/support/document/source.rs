@@ -19,12 +19,10 @@ impl Source {
     }
 
     /// `kind` is `target` or `workload`.
-    #[doc(hidden)]
     pub fn built_in(kind: &str, name: &str, text: &str) -> Arc<Source> {
         Source::new(format!("{}{kind} {name}", Source::BUILT_IN), text)
     }
 
-    #[doc(hidden)]
     pub fn is_built_in(&self) -> bool {
         self.name.starts_with(Source::BUILT_IN)
     }

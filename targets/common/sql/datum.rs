@@ -9,7 +9,6 @@ use super::Rows;
 
 /// A parameter or a field of a result.
 #[derive(Debug, Clone, Default, PartialEq)]
-#[non_exhaustive]
 pub enum Datum {
     #[default]
     Null,
@@ -89,7 +88,6 @@ impl From<&Datum> for Value {
 
 /// [`Rows`] whose values keep their types.
 #[derive(Debug, Clone, Default, PartialEq)]
-#[non_exhaustive]
 pub struct TypedRows {
     pub count: u64,
     pub columns: Vec<String>,
@@ -115,7 +113,6 @@ pub(crate) fn converted<'a, A, B: From<&'a A>>(row: &'a [A]) -> Vec<B> {
 
 /// A comparison operator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Operator {
     Equal,
     NotEqual,

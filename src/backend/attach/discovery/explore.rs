@@ -10,7 +10,7 @@ use futures::StreamExt;
 use futures::future::{join_all, ready};
 use futures::stream::FuturesOrdered;
 use splitbrain_drivers as drivers;
-use splitbrain_spec::target::url::Protocol;
+use splitbrain_spec::cluster::url::Protocol;
 use splitbrain_spec::{NodeRole, NodeSpec, Site, TargetSpec};
 use splitbrain_targets::driver::{Cluster, Node};
 use splitbrain_targets::loopback::endpoint;

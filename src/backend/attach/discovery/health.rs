@@ -4,7 +4,7 @@ use futures::future::join_all;
 use splitbrain_checkers::history::Name;
 use splitbrain_drivers as drivers;
 use splitbrain_spec::TargetSpec;
-use splitbrain_spec::target::health::{Health, NodeHealth, NodeReport};
+use splitbrain_spec::cluster::health::{Health, NodeHealth, NodeReport};
 use splitbrain_support::moves::AddressBook;
 use splitbrain_targets::driver::{Cluster, Driver, Node};
 use splitbrain_targets::members::Member;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::{SocketAddr, SocketAddrV4};
 
-use splitbrain_spec::target::health::Health;
+use splitbrain_spec::cluster::health::Health;
 use splitbrain_spec::{Daemon, NodeRole, NodeSpec, TargetSpec};
 use splitbrain_targets::loopback;
 use splitbrain_targets::members::{Member, Roles};

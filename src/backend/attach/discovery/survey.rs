@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use futures::future::join_all;
 use splitbrain_drivers as drivers;
-use splitbrain_spec::target::health::Health;
+use splitbrain_spec::cluster::health::Health;
 use splitbrain_spec::{
     MissingMember, NodeRole, NodeSpec, OpenLink, Reach, Site, Survey, TargetSpec,
 };

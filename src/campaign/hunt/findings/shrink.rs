@@ -96,7 +96,6 @@ impl Case {
     }
 
     /// The number of fault phases.
-    #[doc(hidden)]
     pub fn steps(&self) -> usize {
         self.workload.phases.iter().filter(|phase| phase.is_fault()).count()
     }

@@ -249,7 +249,6 @@ impl<'a> Explorer<'a> {
         measured.duration(episodes, runs.ceil() as u32)
     }
 
-    #[doc(hidden)]
     pub fn add_points(&mut self, points: Vec<CrashPoint>) {
         self.crash_points.observe(&points, &[], &[]);
     }

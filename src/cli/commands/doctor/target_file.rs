@@ -6,7 +6,7 @@ use std::net::SocketAddrV4;
 use serde_json::{Map, Value, json};
 use splitbrain_backend::attach::discovery::{Discovered, Place};
 use splitbrain_drivers::password;
-use splitbrain_spec::target::url::{Choice, Protocol};
+use splitbrain_spec::cluster::url::{Choice, Protocol};
 use splitbrain_spec::{
     NodeRole, NodeSpec, ROLE_NAMES, Site, TargetRef, TargetSource, TargetSpec, role_names,
 };

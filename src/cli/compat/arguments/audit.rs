@@ -12,7 +12,6 @@ use crate::cli::{CommandOptions, OverrideOptions, TargetSource, ToleranceOptions
 /// The arguments of `splitbrain audit`.
 #[derive(Debug, Args)]
 #[command(after_help = EXIT_CODES)]
-#[non_exhaustive]
 pub struct AuditArguments {
     /// With `--node`, the Maelstrom workload whose clients and checks to use, such as broadcast
     #[arg(requires = "node", value_parser = workload_names(), hide_possible_values = true)]

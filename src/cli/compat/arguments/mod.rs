@@ -262,7 +262,6 @@ pub struct ShellArguments {
 }
 
 #[derive(Debug, Args)]
-#[non_exhaustive]
 pub struct SuperviseArguments {
     /// The process is in the sandbox
     #[arg(long)]

@@ -7,7 +7,6 @@ use clap::Args;
 use crate::cli::TargetSource;
 
 #[derive(Debug, Args)]
-#[non_exhaustive]
 pub struct UpArguments {
     /// Built-in workload or workload file for the clients; its faults are ignored [default: a light
     /// register workload]
@@ -57,7 +56,6 @@ pub struct UpArguments {
 
 /// Which `splitbrain up` a command controls, and how it prints.
 #[derive(Debug, Args)]
-#[non_exhaustive]
 pub struct ControlArguments {
     /// Run directory, or a results directory to search [default: the run whose command this is, or
     /// else the latest cluster that is up under ./results]
@@ -69,7 +67,6 @@ pub struct ControlArguments {
 }
 
 #[derive(Debug, Args)]
-#[non_exhaustive]
 pub struct InjectArguments {
     /// A fault as in a workload, such as 'kill: leader' (see `splitbrain list faults`). With `for`,
     /// it is reverted after that time: '{ pause: n1, for: 5s }'
@@ -79,7 +76,6 @@ pub struct InjectArguments {
 }
 
 #[derive(Debug, Args)]
-#[non_exhaustive]
 pub struct RevertArguments {
     /// The fault's ID, as `inject` and `status` print it [default: all faults]
     pub id: Option<u64>,

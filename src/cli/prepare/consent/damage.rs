@@ -1,7 +1,7 @@
 //! Rejects the faults that would do lasting damage to an existing cluster.
 
 use splitbrain_faults::{FaultSpec, NodeState};
-use splitbrain_spec::target::harm::{self, Foresight};
+use splitbrain_spec::cluster::harm::{self, Foresight};
 use splitbrain_spec::{PhaseSpec, RunSpec};
 use splitbrain_support::exit::Exit;
 

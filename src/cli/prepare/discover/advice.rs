@@ -4,7 +4,7 @@ use std::net::SocketAddrV4;
 
 use splitbrain_backend::attach::discovery::{self, Obstacle};
 use splitbrain_drivers::hints;
-use splitbrain_spec::target::url::{ConnectionUrl, Protocol, variable};
+use splitbrain_spec::cluster::url::{ConnectionUrl, Protocol, variable};
 use splitbrain_spec::{TargetRef, TargetSpec};
 use splitbrain_support::text;
 use splitbrain_targets::loopback::endpoint;

@@ -7,7 +7,7 @@ use std::net::SocketAddrV4;
 use console::Term;
 use splitbrain_backend::attach::discovery::{self, Discovered, Obstacle, Place};
 use splitbrain_drivers::hints;
-use splitbrain_spec::target::url::{ConnectionUrl, Protocol, TlsMode, variable};
+use splitbrain_spec::cluster::url::{ConnectionUrl, Protocol, TlsMode, variable};
 use splitbrain_spec::{TargetRef, TargetSource, TargetSpec};
 use splitbrain_support::exit::Exit;
 use splitbrain_support::netns;

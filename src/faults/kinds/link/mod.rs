@@ -71,12 +71,10 @@ pub const LINK: Fault = Fault {
 
 impl FaultSpec {
     /// Whether it is a `link` fault.
-    #[doc(hidden)]
     pub fn is_link(&self) -> bool {
         self.fault == LINK.name
     }
 
-    #[doc(hidden)]
     pub fn spares_clients(&self) -> bool {
         self.is_link() && self.options.value(SPARE_CLIENTS).is_some_and(|value| *value == true)
     }

@@ -69,7 +69,6 @@ impl Regions {
     }
 
     /// Whether the round-trip times of a region are built in.
-    #[doc(hidden)]
     pub fn is_published(name: &str) -> bool {
         REGIONS.iter().any(|(region, _)| *region == name)
     }

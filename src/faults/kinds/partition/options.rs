@@ -68,7 +68,6 @@ pub(super) fn is_partial(cut: &Cut, options: &Options, cluster: &[Name]) -> bool
 impl FaultSpec {
     /// Whether it blocks all traffic on links between nodes. Only such a partition is recorded in
     /// `partitions.jsonl` and can give a CAP verdict.
-    #[doc(hidden)]
     pub fn is_cap_partition(&self, cluster: &[Name]) -> bool {
         self.shape().is_some() && self.options.value(PORT).is_none() && !self.names_clients(cluster)
     }

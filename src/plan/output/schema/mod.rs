@@ -11,9 +11,9 @@ pub mod validator;
 use descriptions::Descriptions;
 use serde_json::{Value, json};
 
+use crate::cluster::layer::LAYER;
+use crate::cluster::{attached, recipe};
 use crate::load::kinds::Kind;
-use crate::target::layer::LAYER;
-use crate::target::{attached, recipe};
 use crate::workload::phases::PARTS;
 use crate::workload::{self, members};
 use crate::yaml::shape::object;

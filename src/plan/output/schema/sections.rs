@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use crate::target::login;
+use crate::cluster::login;
 use crate::yaml::sections::{DEFINITIONS, LOGIN};
 
 pub fn add(schema: &mut Value, drivers: &[&str]) {

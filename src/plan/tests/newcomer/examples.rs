@@ -4,9 +4,9 @@ use serde_json::{Value, json};
 
 use super::plan;
 use crate::Mistakes;
+use crate::cluster::layer::LAYER;
 use crate::load::kinds::Kind;
 use crate::output::schema::schema;
-use crate::target::layer::LAYER;
 
 /// Files that have what some fields require, by kind.
 const CONTEXTS: &str = include_str!("contexts.yaml");

@@ -2,7 +2,7 @@
 
 use super::super::{TARGET, WORKLOAD, good, load_texts, server, with};
 use super::{only, plan};
-use crate::target::recipe::range;
+use crate::cluster::recipe::range;
 use crate::tests::built_ins::with_registry;
 use crate::{load_settings, load_target_spec};
 

@@ -14,8 +14,8 @@ use splitbrain_targets::maelstrom::{NAME, workloads};
 
 use super::Draft;
 use crate::arguments::Arguments;
+use crate::cluster::maelstrom::PROGRAM;
 use crate::rules::Subject;
-use crate::target::maelstrom::PROGRAM;
 use crate::yaml::fields::{Field, Fields, Reader};
 use crate::yaml::shape::Shape;
 

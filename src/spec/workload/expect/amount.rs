@@ -41,7 +41,6 @@ impl Amount {
         Amount { part: part as u64, whole: whole as u64 }
     }
 
-    #[doc(hidden)]
     pub fn as_f64(self) -> f64 {
         self.part as f64 / self.whole as f64
     }

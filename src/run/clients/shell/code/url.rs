@@ -4,7 +4,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value as Json, json};
 use splitbrain_drivers::default_login;
 use splitbrain_spec::RunSpec;
-use splitbrain_spec::target::url::{CodeOptions, TlsMode, variable};
+use splitbrain_spec::cluster::url::{CodeOptions, TlsMode, variable};
 use splitbrain_targets::login::Login;
 
 /// All but the unreserved characters of RFC 3986.
@@ -101,7 +101,7 @@ fn of_driver(
 
 #[cfg(test)]
 mod tests {
-    use splitbrain_spec::target::url::ConnectionUrl;
+    use splitbrain_spec::cluster::url::ConnectionUrl;
 
     use super::*;
 
