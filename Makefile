@@ -12,7 +12,7 @@ BINDIR = "$(call expand,$(DESTDIR))$(call expand,$(PREFIX))/bin"
 DEPENDENCIES := @! command -v cargo >/dev/null || scripts/install-dependencies
 BUILD_QUICK = scripts/compile build $(BUILD_FLAGS) && scripts/link-quick-build "$(BUILT)"
 
-.PHONY: demo build install targets test test-restricted test-ci test-all style lint lint-benches msrv semver unit docs quick oracles tested parts whole suite attached bugs matrix measure-results bench fuzz clean
+.PHONY: demo build install targets test test-restricted test-ci test-all style lint lint-benches msrv unit docs quick oracles tested parts whole suite attached bugs matrix measure-results bench fuzz clean
 
 # Windows has no uname.
 SYSTEM := $(if $(filter Windows_NT,$(OS)),Windows,$(shell uname -s))
@@ -76,7 +76,7 @@ test-ci: TARGETS = $(SAMPLE)
 test-ci: PROFILE = ci
 test-ci: EXCLUDED = $(shell awk '/^(sandbox|clock|fuse) / { printf "binary(whole) & test(%s) | ", $$2 }' .config/first-tier.txt) none()
 
-# The third tier has all tests, with all seeds, the long tests, `lint`, `msrv`, `semver` and all databases. It tests
+# The third tier has all tests, with all seeds, the long tests, `lint`, `msrv` and all databases. It tests
 # the program of `make package`. `matrix` includes MongoDB only if mongod or a conda client is installed.
 HAS_CONDA := $(strip $(foreach program,micromamba mamba conda,$(shell command -v $(program))))
 HAS_MONGODB := $(HAS_CONDA)$(shell command -v mongod)
@@ -101,7 +101,7 @@ test-ci test-all:
 	@scripts/as-root true
 	$(if $(LONG),$(TEST) --doc)
 	$(call nextest,$(ALL_TESTS))
-	$(if $(LONG),$(MAKE) lint msrv semver)
+	$(if $(LONG),$(MAKE) lint msrv)
 
 PACKAGES := --workspace
 BUILD_FLAGS = $(PACKAGES) --profile quick --locked
@@ -149,11 +149,7 @@ lint-benches:
 msrv:
 	scripts/check-msrv
 
-# Compares the public API with that of the last release.
-semver:
-	scripts/check-semver
-
-# The first tier without its end-to-end tests. Includes the oracles, the manual and the released API.
+# The first tier without its end-to-end tests. Includes the oracles, the manual and the stored runs.
 unit:
 	$(BUILD_QUICK)
 	$(FIRST_TIER) unit $(QUICK) "$(ONLY)"

@@ -15,13 +15,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
-use splitbrain::plan::Workload;
-use splitbrain::run::clients::{NodeClients, Shared, Tally};
-use splitbrain::run::record::Recorder;
-use splitbrain::support::clock::Clock;
-use splitbrain::workload::{Keys, Objects, REGISTER};
 use splitbrain_checkers::history::{Function, Name, Value};
+use splitbrain_run::clients::{ClientContext, NodeClients, Tally};
+use splitbrain_run::observe::record::Recorder;
+use splitbrain_spec::{WorkloadSpec, sample};
+use splitbrain_support::clock::Clock;
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
+use splitbrain_workload::{Keys, Objects, REGISTER_TYPE};
 use tokio::sync::mpsc;
 
 /// How long one measurement takes.
@@ -53,23 +53,13 @@ impl Client for AtOnce {
     }
 }
 
-fn workload() -> Workload {
-    Workload {
-        name: "benchmark".into(),
-        data_type: &REGISTER,
-        promise: None,
-        operations: BTreeMap::from([(Function::Read, 5), (Function::Write, 3), (Function::Cas, 2)]),
-        keys: 10,
-        writes_per_key: Some(100),
-        transaction: Default::default(),
-        hold: Duration::ZERO,
-        clients: 5,
-        rate: None,
-        timeout: Duration::from_secs(1),
-        phases: Vec::new(),
-        checks: Vec::new(),
-        expect: Vec::new(),
-    }
+fn workload() -> WorkloadSpec {
+    let registers = sample::of_three_nodes().workload;
+    WorkloadSpec { writes_per_key: Some(100), clients: 5, rate: None, ..registers }
+}
+
+fn objects(prefix: &str) -> Objects {
+    Objects::of(&REGISTER_TYPE, Keys::new(prefix, 10, Some(100), None), &Default::default())
 }
 
 /// Operations per second over all nodes, with the history in `path`.
@@ -84,19 +74,18 @@ fn measure(path: &Path) -> f64 {
             port: None,
         })
         .collect();
-    let shared = Arc::new(Shared {
+    let shared = Arc::new(ClientContext {
         driver: Arc::new(AtOnce),
         registers: Arc::new(AtOnce),
         cluster: Cluster::new(nodes.clone(), BTreeMap::new()),
         workload: workload(),
         seed: 1,
         clock,
-        objects: Objects::new(&REGISTER, Keys::new("k", 10, Some(100), None), &Default::default()),
-        warm_up_objects: Objects::new(
-            &REGISTER,
-            Keys::new("warm-up-", 10, Some(100), None),
-            &Default::default(),
-        ),
+        addresses: Default::default(),
+        sessions: Default::default(),
+        duties: Default::default(),
+        objects: objects("k"),
+        warm_up_objects: objects("warm-up-"),
         recorder: Recorder::to(File::options().append(true).open(path).expect("a file"), clock),
         tally: Tally::default(),
         faults,
@@ -104,7 +93,7 @@ fn measure(path: &Path) -> f64 {
     });
     let clients: Vec<NodeClients> = nodes
         .into_iter()
-        .map(|node| NodeClients::start(shared.clone(), node, || Ok(())).expect("a thread"))
+        .map(|node| NodeClients::spawn(shared.clone(), node, || Ok(())).expect("a thread"))
         .collect();
     let began = Instant::now();
     clients.iter().for_each(NodeClients::resume);

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use splitbrain::support::memory::Allocator;
+use splitbrain_support::memory::Allocator;
 
 #[global_allocator]
 static ALLOCATOR: Allocator = Allocator;

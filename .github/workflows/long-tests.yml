@@ -17,9 +17,6 @@ jobs:
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v7
-        with:
-          # `make semver` builds the last release.
-          fetch-depth: 0
       - uses: ./.github/actions/prepare-tests
       - run: make test-all SHARD=${{ matrix.shard }}/${{ strategy.job-total }}
       - uses: actions/upload-artifact@v7

@@ -23,12 +23,9 @@ jobs:
           name: junit
           path: target/nextest/*/junit.xml
 
-  compatibility:
+  msrv:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
-        with:
-          # `make semver` builds the last release.
-          fetch-depth: 0
-      - run: make msrv semver
+      - run: make msrv

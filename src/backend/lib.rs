@@ -5,7 +5,6 @@
 pub mod access;
 pub mod attach;
 pub mod cluster;
-mod compat;
 pub mod doctor;
 mod port_guard;
 mod readiness;

@@ -11,41 +11,17 @@ use splitbrain_analysis::judge::checks;
 use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::format::parse_value;
 use splitbrain_checkers::registry;
-use splitbrain_checkers::transactions::Level;
+use splitbrain_checkers::transactions::{Level, Model};
 use splitbrain_plan::nearest;
 use splitbrain_spec::CHECKS;
 use splitbrain_support::bytes;
 
 use super::commands::check::ModelProgram;
+use super::duration;
 use super::mapping::MappingFlags;
-use super::{CheckArguments, duration};
 
 #[derive(Debug, Args)]
 pub(crate) struct CheckArgs {
-    #[command(flatten)]
-    pub check: CheckArguments,
-    /// Check linearizability against your own model, a program that speaks JSON lines, such as
-    /// 'python3 model.py'
-    #[arg(long, value_name = "COMMAND")]
-    #[arg(conflicts_with_all = ["model", "initial", "isolation", "observe_failed_cas", "negative_balances"])]
-    pub model_program: Option<ModelProgram>,
-    /// Write an HTML report with the timeline, the history browser and the counterexample
-    /// [default: check.html]
-    #[arg(long, value_name = "FILE", num_args = 0..=1, default_missing_value = "check.html")]
-    pub html: Option<PathBuf>,
-    #[command(flatten)]
-    pub mapping: MappingFlags,
-}
-
-impl From<CheckArguments> for CheckArgs {
-    fn from(check: CheckArguments) -> CheckArgs {
-        CheckArgs { check, model_program: None, html: None, mapping: MappingFlags::default() }
-    }
-}
-
-// Separate from `CheckArguments`, whose public `isolation` cannot hold every level.
-#[derive(Debug, Args)]
-pub(crate) struct CheckFlags {
     /// History file, or a directory to check every file in it
     pub history: PathBuf,
     /// Consistency model to check (see `splitbrain list checkers`)
@@ -81,6 +57,29 @@ pub(crate) struct CheckFlags {
     /// Print the result as JSON (a list for a directory)
     #[arg(long)]
     pub json: bool,
+    /// Check linearizability against your own model, a program that speaks JSON lines, such as
+    /// 'python3 model.py'
+    #[arg(long, value_name = "COMMAND")]
+    #[arg(conflicts_with_all = ["model", "initial", "isolation", "observe_failed_cas", "negative_balances"])]
+    pub model_program: Option<ModelProgram>,
+    /// Write an HTML report with the timeline, the history browser and the counterexample
+    /// [default: check.html]
+    #[arg(long, value_name = "FILE", num_args = 0..=1, default_missing_value = "check.html")]
+    pub html: Option<PathBuf>,
+    #[command(flatten)]
+    pub mapping: MappingFlags,
+}
+
+impl CheckArgs {
+    /// The checker of `--model`, or the one that replaces it at the level of `--isolation`.
+    pub fn checker(&self) -> Option<&'static Checker> {
+        self.model.map(|checker| self.isolation.map_or(checker, |level| level.select(checker).0))
+    }
+
+    /// The level in the options of that checker.
+    pub fn isolation_option(&self) -> Option<Model> {
+        self.isolation?.select(self.model?).1
+    }
 }
 
 /// The checker of that name. The error translates workload checks and isolation levels into models.

@@ -224,7 +224,7 @@ pub(crate) fn parse<P: Parser>(
     P::try_parse_from(&arguments).map_err(|error| tips::improve(error, P::command(), &arguments))
 }
 
-pub(crate) const AFTER_HELP: &str = "\
+const AFTER_HELP: &str = "\
 Examples:
   splitbrain demo
   splitbrain run register --target etcd --expect CP

@@ -41,7 +41,8 @@ pub fn rendered_errors(rejection: &str) -> Option<&str> {
 mod tests {
     use splitbrain_checkers::notation;
     use splitbrain_checkers::watch::WATCH;
-    use splitbrain_plan::{Mistakes, Request, load};
+    use splitbrain_plan::{Mistakes, load_spec};
+    use splitbrain_spec::RunRequest;
 
     use super::*;
     use crate::cli::prepare::loading::with_registry;
@@ -58,13 +59,13 @@ mod tests {
     }
 
     fn mistakes(workload: &str, setting: &str) -> Mistakes {
-        let request = Request {
+        let request = RunRequest {
             workload: workload.into(),
             target: "reference".into(),
             set: vec![setting.into()],
-            ..Request::default()
+            ..RunRequest::default()
         };
-        with_registry(|registry| Ok(load(&request, registry))).unwrap().unwrap_err()
+        with_registry(|registry| Ok(load_spec(&request, registry))).unwrap().unwrap_err()
     }
 
     #[test]

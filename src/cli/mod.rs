@@ -1,8 +1,8 @@
 //! The command line. One declaration gives the parser, the defaults, `--help` and the man pages.
 
+mod arguments;
 mod check;
 pub mod commands;
-mod compat;
 mod dispatch;
 mod help;
 mod line;
@@ -18,23 +18,19 @@ mod urls;
 use std::env;
 use std::time::Duration;
 
-pub(crate) use check::CheckFlags;
+pub(crate) use arguments::*;
 use clap::CommandFactory;
-pub(crate) use line::{AFTER_HELP, CommandArgs, Invocation, TargetsArgs, parse};
-pub(crate) use options::{
-    COST_EXIT_CODES, CostArgs, DoctorArgs, DriverTestArgs, HuntArgs, OverrideOptions, PlanArgs,
-    RunArgs, ToleranceOptions, UpArgs, UpOptions,
-};
+pub(crate) use line::{CommandArgs, Invocation, TargetsArgs, parse};
 pub use options::{CommandOptions, HuntOptions, RunOptions};
+pub(crate) use options::{
+    CostArgs, DoctorArgs, DriverTestArgs, HuntArgs, OverrideOptions, PlanArgs, RunArgs,
+    ToleranceOptions, UpArgs, UpOptions,
+};
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::{Screen, say};
 use splitbrain_support::{duration, output};
 pub use target::{ExistingCluster, TargetSource};
 pub(crate) use target::{Selection, TargetArgs, TargetUse, WithTarget};
-
-pub use crate::cli::compat::arguments::*;
-pub use crate::cli::compat::parser::Cli;
-pub use crate::cli::compat::parser::*;
 
 /// Runs the `splitbrain` program with the arguments of this process, and returns its exit code.
 ///

@@ -313,7 +313,7 @@ pub(crate) struct CostArgs {
     pub json: bool,
 }
 
-pub(crate) const COST_EXIT_CODES: &str = "\
+const COST_EXIT_CODES: &str = "\
 Exit codes:
   0  the cost was measured
   1  the run failed, for example because a node crashed

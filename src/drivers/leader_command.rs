@@ -315,8 +315,7 @@ mod tests {
         let cluster = Cluster::new((1..=3).map(node).collect(), [].into());
         let probe = LeaderProbe { command: command.into(), contains: contains.map(String::from) };
         let probes = cluster.nodes.iter().map(|node| (node.name.clone(), probe.clone())).collect();
-        let driver =
-            LeaderByCommand { driver: Arc::new(NullDriver::default()), probes, data: [].into() };
+        let driver = LeaderByCommand { driver: Arc::new(NullDriver), probes, data: [].into() };
         Ok(driver.primary(&cluster).await?.map(|name| name.to_string()))
     }
 

@@ -50,7 +50,7 @@ pub fn default_login(driver: &str, field: &str) -> Option<&'static str> {
 /// # Errors
 /// If there is no such driver, it does not take the settings, or its login is not to be had.
 pub fn driver(target: &TargetSpec) -> Result<Arc<dyn Driver>, String> {
-    let Some(name) = &target.driver else { return Ok(Arc::new(NullDriver::default())) };
+    let Some(name) = &target.driver else { return Ok(Arc::new(NullDriver)) };
     let section = password::recall(name, &target.driver_config)?;
     let mut settings = target.settings.clone();
     settings.extend(target.no_primary.then(|| (NO_PRIMARY.to_string(), String::new())));

@@ -9,7 +9,6 @@
 mod capabilities;
 mod choice;
 mod clients;
-mod compat;
 mod context;
 mod crash_point;
 mod effect;
@@ -68,8 +67,6 @@ pub use topology::{
 };
 pub use trigger::{Edge, Firing, Trigger, TriggerEvent, TriggerRecord};
 
-pub use crate::compat::*;
-
 /// A fault that workloads can request by name.
 pub struct Fault {
     /// The key in a workload: `pause`.
@@ -108,7 +105,7 @@ pub const SKIPPED: &str = "skipped";
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct FaultId(pub u64);
 
-/// Every kind of fault. Add new ones at the end: the first 13 are the `FAULTS` of earlier releases.
+/// Every kind of fault.
 pub const KINDS: &[&Fault] = &[
     &clock::CLOCK,
     &disk::DISK,

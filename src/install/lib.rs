@@ -1,7 +1,7 @@
 //! Installs the programs that targets need: Debian packages system-wide, and everything else in the
 //! user's tools directory.
 //!
-//! An [`Installation`] lists the steps and [`Installation::run`] performs them. Each tool is built in
+//! [`Steps`] lists the steps and [`Steps::run`] performs them. Each tool is built in
 //! a temporary directory and then renamed, so a partial one never counts as installed.
 //!
 //! This crate is internal to splitbrain, and has no stable API.
@@ -11,7 +11,6 @@ extern crate splitbrain_support;
 
 pub mod built_in;
 mod checksum;
-mod compat;
 mod conda;
 mod debian;
 mod go;
@@ -37,8 +36,6 @@ pub use identify::{first_line, is_present, is_satisfied, own_installation};
 pub use release::{nearest, published};
 pub use steps::Steps;
 pub use tool::client_of;
-
-pub use crate::compat::{Installation, is_found, is_installed};
 
 /// Why an installation failed.
 #[derive(Debug, thiserror::Error)]

@@ -23,7 +23,6 @@
 
 mod arguments;
 mod cluster;
-mod compat;
 mod format;
 mod load;
 mod output;
@@ -41,7 +40,6 @@ mod yaml;
 pub(crate) use cluster::attached::kube::tests::plan_on_pods;
 pub use cluster::attached::{project_containers, stopped_containers};
 pub use cluster::compose::default_file as default_compose_file;
-pub(crate) use cluster::login as login_fields;
 pub use cluster::matrix::{Claim, Guarantee, Promise, Row, RowLabels};
 pub use cluster::program;
 pub use cluster::recipe::parent_file::extended_files;
@@ -78,6 +76,3 @@ pub use workload::maelstrom::set_node_count;
 pub use workload::own_target::name as setting_name;
 pub use workload::partition::CUTS;
 pub use workload::{maelstrom, rounds};
-
-pub use crate::compat::*;
-pub use crate::compat::{Moment, Turn, schedule};

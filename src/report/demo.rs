@@ -14,7 +14,6 @@ use splitbrain_support::text;
 
 use super::page::html::HtmlError;
 use super::sections::labels::State;
-pub use crate::compat::demo::{page, table};
 
 /// What one mode did.
 #[derive(Debug, Clone, PartialEq, Serialize)]

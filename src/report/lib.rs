@@ -15,7 +15,6 @@
 //! This crate is internal to splitbrain, and has no stable API.
 
 pub mod compare;
-mod compat;
 pub mod conclude;
 pub mod demo;
 pub mod page;

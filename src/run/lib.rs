@@ -7,7 +7,6 @@
 
 pub mod clients;
 pub mod command;
-mod compat;
 pub mod console;
 mod controller;
 pub mod driver_test;
@@ -61,9 +60,14 @@ use tempfile::TempDir;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
-pub use crate::compat::run;
-
-/// Executes a run, as [`run()`] describes. A `console` accepts faults from the user or from the command.
+/// Starts the cluster or attaches to it, plays the timeline, and stops or releases the cluster. `inside` is `None`
+/// for an attached cluster. A `console` accepts faults from the user or from the command.
+///
+/// After an interrupt, the faults are healed and the run ends as interrupted. A crash ends it in the same way, with
+/// `Ok(Ending::Fault)`.
+///
+/// # Errors
+/// If the harness failed, so that nothing can be judged.
 pub(crate) async fn run_with(
     inside: Option<&Inside>,
     plan: &RunSpec,

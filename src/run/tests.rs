@@ -115,23 +115,21 @@ impl Stage {
             cluster,
             seed: 1,
             clock,
-            objects: Objects::new(
-                &REGISTER,
+            objects: Objects::of(
+                &REGISTER_TYPE,
                 Keys::new("k", workload.keys, None, None),
                 &Default::default(),
-            )
-            .into(),
-            warm_up_objects: Objects::new(
-                &REGISTER,
+            ),
+            warm_up_objects: Objects::of(
+                &REGISTER_TYPE,
                 Keys::new("warm-up-", workload.keys, None, None),
                 &Default::default(),
-            )
-            .into(),
+            ),
             workload,
-            recorder: Recorder::create(&history, clock).unwrap().into(),
+            recorder: Recorder::create(&history, clock).unwrap(),
             tally: Default::default(),
             faults,
-            next_process: AtomicU64::new(0).into(),
+            next_process: AtomicU64::new(0),
         };
         let shared = Arc::new(shared);
         let clients = NodeClients::spawn(shared.clone(), node, || Ok(())).unwrap();

@@ -17,7 +17,6 @@
 extern crate splitbrain_support;
 
 mod clock;
-pub(crate) mod compat;
 pub mod container;
 mod data_directory;
 pub mod data_paths;

@@ -12,7 +12,6 @@ mod cap;
 mod changes;
 pub mod cluster;
 pub mod command;
-mod compat;
 pub mod config;
 mod decisions;
 pub mod fail_fast;

@@ -10,7 +10,6 @@
 
 pub mod client;
 pub mod command;
-pub(crate) mod compat;
 mod crash_points;
 pub mod exit_rules;
 pub mod exits;
@@ -46,8 +45,6 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Bypass;
 pub use splitbrain_faults::Call;
 use splitbrain_faults::{FaultRecord, TriggerRecord};
-// For the released functions of later crates, which must not use the planner.
-pub use splitbrain_plan::{Plan, Site, Target};
 use splitbrain_spec::RunSpec;
 pub use views::WORKLOADS;
 

@@ -31,9 +31,10 @@ impl RunFolder {
 
     /// `None` if the run has no readable trace.
     pub fn message_trace(&self) -> Option<Trace> {
-        let mut trace = Trace::default();
-        trace.stopped = self.read_json::<Totals>(MESSAGES).ok()?.trace_stopped;
-        trace.messages = self.lines(MESSAGE_TRACE).ok()?;
+        let trace = Trace {
+            stopped: self.read_json::<Totals>(MESSAGES).ok()?.trace_stopped,
+            messages: self.lines(MESSAGE_TRACE).ok()?,
+        };
         self.path.join(MESSAGE_TRACE).exists().then_some(trace)
     }
 }

@@ -9,7 +9,6 @@
 pub mod audit;
 mod background;
 pub mod canaries;
-pub(crate) mod compat;
 mod create;
 pub mod final_reads;
 mod keys;
@@ -19,7 +18,6 @@ mod native;
 pub mod native_types;
 mod objects;
 pub(crate) mod on_cas;
-pub mod outside;
 pub mod padding;
 pub mod preload;
 mod properties;
@@ -55,7 +53,6 @@ pub use on_cas::{Caller, Effect, OnCas, encode, holds_object};
 pub(crate) use properties::Features;
 pub use properties::Properties;
 use rand::RngCore;
-pub(crate) use registry::with_info;
 pub use registry::{REGISTRY, TYPES, all, find};
 pub use rehearse::{rehearse, rehearse_with_errors};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -67,8 +64,8 @@ pub use steps::{first_reads, is_read_only_transaction, written_keys};
 pub use table::Table;
 pub use types::lock::HOLD;
 pub use types::register::{REGISTER, REGISTER_TYPE};
+pub(crate) use workload_type::Weights;
 pub use workload_type::{DriverTest, FieldError, KeyField, WorkloadType};
-pub(crate) use workload_type::{Weights, describe_support};
 
 /// What most types have, so that each says only what is its own. An operation takes no value.
 const PLAIN: DataType = DataType {
@@ -178,6 +175,11 @@ pub struct Asked<'a> {
 }
 
 impl DataType {
+    /// The description of the built-in type with this name.
+    pub fn find(name: &str) -> Option<&'static DataType> {
+        find(name).map(WorkloadType::info)
+    }
+
     pub fn functions(&self) -> impl Iterator<Item = Function> {
         self.operations.iter().map(|(name, _)| Function::from_name(name))
     }

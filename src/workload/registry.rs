@@ -6,7 +6,7 @@ use super::types::{
 };
 use super::{DataType, WorkloadType};
 
-/// Each implementation is `Copy` and has a field `info`. A static cannot call [`WorkloadType::info`].
+/// Each implementation has a field `info`. A static cannot call [`WorkloadType::info`].
 macro_rules! built_in {
     ($($implementation:expr),* $(,)?) => {
         /// Every data type, in the order of `splitbrain list types`.
@@ -14,16 +14,6 @@ macro_rules! built_in {
 
         /// The description of every data type, in the order of `splitbrain list types`.
         pub static TYPES: &[&DataType] = &[$($implementation.info),*];
-
-        /// The built-in type with the name of `info`, but with that description.
-        pub fn with_info(info: &'static DataType) -> Option<Box<dyn WorkloadType>> {
-            $(if $implementation.info == info {
-                let mut copy = $implementation;
-                copy.info = info;
-                return Some(Box::new(copy));
-            })*
-            None
-        }
     };
 }
 

@@ -62,7 +62,7 @@ async fn judge(data_type: &'static DataType, is_bad: bool, seed: u64) -> Validit
         }
         None => Keys::new("k", 2, None, None),
     };
-    let objects = Objects::new(data_type, keys, &Transaction::default());
+    let objects = Objects::of(crate::find(data_type.name).unwrap(), keys, &Transaction::default());
     let driver = data_type.driver(memory, &[Function::Read, Function::Write, Function::Cas]);
     let mut clients = Vec::new();
     for _ in 0..8 {

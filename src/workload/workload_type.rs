@@ -161,7 +161,15 @@ pub trait WorkloadType: Sync + RefUnwindSafe {
 
     /// Whether the type was native or emulated. `None` if there is no such choice.
     fn describe_support(&self, is_native: bool, has_cas: bool) -> Option<String> {
-        describe_support(self.info(), is_native, has_cas)
+        let info = self.info();
+        (!info.is_of_registers()).then(|| match (is_native, has_cas) {
+            (true, _) => format!("the database's native {} operations were used", info.name),
+            (false, true) => "the data type was built on read and compare-and-set".into(),
+            (false, false) => {
+                "the data type was built on read and write, as the target has no compare-and-set"
+                    .into()
+            }
+        })
     }
 
     /// How to find the data that the run with this name leaves in an existing cluster.
@@ -193,16 +201,6 @@ pub trait DriverTest {
         node: &Node,
         key: &Name,
     ) -> Result<&'static str, String>;
-}
-
-pub fn describe_support(info: &DataType, is_native: bool, has_cas: bool) -> Option<String> {
-    (!info.is_of_registers()).then(|| match (is_native, has_cas) {
-        (true, _) => format!("the database's native {} operations were used", info.name),
-        (false, true) => "the data type was built on read and compare-and-set".into(),
-        (false, false) => {
-            "the data type was built on read and write, as the target has no compare-and-set".into()
-        }
-    })
 }
 
 /// Most code needs only the description, as in `workload.data_type.name`.

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
-use splitbrain::backend::access::namespace::NamespaceMachine;
-use splitbrain::backend::attach::keeper::{Keeper, Rules};
+use splitbrain_backend::access::namespace::NamespaceMachine;
+use splitbrain_backend::attach::agent::node_agent::{Keeper, Rules};
 
 use crate::access::on_loopback;
 use crate::foreign::{Access, Foreign};

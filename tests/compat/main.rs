@@ -1,4 +1,4 @@
-//! What earlier releases promised: the library's API, commands and flags, `plan.yaml`, and stored runs.
+//! What stays compatible: commands and flags, `plan.yaml`, and stored runs.
 //! No test here starts a cluster or depends on the wording of a message.
 //!
 //! After an intended change, rewrite `snapshots/` and review the diff:
@@ -10,17 +10,12 @@
 mod flags;
 #[path = "../shared/hermetic.rs"]
 mod hermetic;
-#[rustfmt::skip]
-mod paths;
 mod plans;
 #[path = "../shared/released.rs"]
 mod released;
 #[path = "../shared/mod.rs"]
 #[expect(dead_code, reason = "nothing here is retried")]
 mod shared;
-mod signatures;
 mod stored_campaigns;
 mod stored_runs;
 mod support;
-mod types;
-mod wrappers;

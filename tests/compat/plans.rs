@@ -4,11 +4,12 @@ use std::fs;
 use std::path::Path;
 
 use serde_json::Value;
-use splitbrain::plan::{Request, WORKLOADS, stored};
+use splitbrain_plan::{Mistakes, Registry, WORKLOADS, load_spec, plan_file};
+use splitbrain_spec::{RunRequest, RunSpec};
 
 use crate::hermetic::splitbrain;
 use crate::shared::tier;
-use crate::support::{assert_snapshot, load, transcript};
+use crate::support::{assert_snapshot, transcript};
 
 const SEED: u64 = 7;
 const ADDRESSES: &str = "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003";
@@ -66,20 +67,25 @@ fn workloads() -> &'static Path {
     Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/compat/workloads"))
 }
 
-fn request(case: &str) -> Request {
+fn load(case: &str) -> Result<RunSpec, Mistakes> {
+    load_spec(&request(case), &Registry::built_in(&|_, name| Err(format!("no container {name}"))))
+}
+
+fn request(case: &str) -> RunRequest {
     let mut words = case.split('|').map(|word| word.replace("ADDRESSES", ADDRESSES));
     let mut workload = words.next().unwrap();
     if workload.ends_with(".yaml") {
         // Cargo runs tests in the package's directory. An absolute path would be in the snapshot.
         workload.insert_str(0, "tests/compat/workloads/");
     }
-    let mut request = Request { workload, seed: Some(SEED), ..Request::default() };
+    let mut request = RunRequest { workload, seed: Some(SEED), ..RunRequest::default() };
+    let mut target = String::new();
     while let Some(flag) = words.next() {
         let mut value = || words.next().unwrap();
         match flag.as_str() {
-            "--target" => request.target = value(),
-            "--attach" => request.target += &format!(" --attach {}", value()),
-            "--node" => request.target = format!("maelstrom --node {}", value()),
+            "--target" => target = value(),
+            "--attach" => target += &format!(" --attach {}", value()),
+            "--node" => target = format!("maelstrom --node {}", value()),
             "--set" => request.set.push(value()),
             "--fault" => request.fault.push(value()),
             "--expect" => request.expect.push(value()),
@@ -88,14 +94,14 @@ fn request(case: &str) -> Request {
             _ => panic!("a request has no {flag}"),
         }
     }
-    request
+    RunRequest { target: target.as_str().into(), ..request }
 }
 
 /// Asserts that the file reads back as the same plan, in the library and in the program.
 fn plan_yaml(case: &str) -> String {
-    let plan = load(&request(case)).unwrap_or_else(|errors| panic!("{case}: {errors}"));
-    let yaml = stored::to_yaml(&plan).unwrap();
-    assert_eq!(stored::parse("plan.yaml", &yaml).unwrap(), plan, "{case}");
+    let plan = load(case).unwrap_or_else(|errors| panic!("{case}: {errors}"));
+    let yaml = plan_file::to_yaml(&plan).unwrap();
+    assert_eq!(plan_file::parse("plan.yaml", &yaml).unwrap(), plan, "{case}");
     let directory = tempfile::tempdir().unwrap();
     fs::write(directory.path().join("plan.yaml"), &yaml).unwrap();
     let output = splitbrain(directory.path(), &["plan", "plan.yaml"]);
@@ -136,19 +142,6 @@ fn built_in_workloads_plan_as_before() {
         WORKLOADS.iter().filter_map(built_in).chain(VARIANTS.iter().map(ToString::to_string));
     for case in tier::sample(10, cases) {
         assert_snapshot("workloads", &case, &workload_lines(&plan_yaml(&case)));
-    }
-}
-
-#[test]
-fn the_driver_accepts_the_section_of_a_plain_plan() {
-    for case in ["register|--target|etcd", "findings/etcd-locks|--target|etcd"] {
-        let target = load(&request(case)).unwrap().target;
-        let driver = splitbrain_targets::make_driver(
-            &target.driver,
-            &target.driver_config,
-            &target.settings,
-        );
-        assert!(driver.is_ok(), "{case}: {}", target.driver_config);
     }
 }
 

@@ -12,7 +12,7 @@ use std::path::Path;
 
 use flate2::read::GzDecoder;
 use serde_json::{Value, json};
-use splitbrain::plan::stored;
+use splitbrain_plan::plan_file;
 use tempfile::TempDir;
 
 use crate::hermetic::splitbrain;
@@ -315,7 +315,7 @@ fn stored_runs_and_audits_keep_their_outcome() {
 #[test]
 fn a_command_and_fail_fast_are_written_as_they_were_stored() {
     let yaml = include_str!("runs/624a6d3/plan.yaml");
-    let written = stored::to_yaml(&stored::parse("plan.yaml", yaml).unwrap()).unwrap();
+    let written = plan_file::to_yaml(&plan_file::parse("plan.yaml", yaml).unwrap()).unwrap();
     let section =
         |yaml: &str| serde_yaml::from_str::<Value>(yaml).unwrap()["target"]["driver_config"].take();
     for field in ["/$splitbrain/command", "/$splitbrain/fail_fast"] {

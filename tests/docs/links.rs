@@ -9,27 +9,6 @@ const INDEX: &str = "docs/README.md";
 const REFERENCE_INDEX: &str = "docs/reference/README.md";
 const CONTRIBUTOR_PAGES: [&str; 2] = ["CONTRIBUTING.md", "docs/inside.md"];
 
-/// The pages and sections that a release names in its messages, help, scripts or target files.
-const RELEASED_ADDRESSES: [&str; 17] = [
-    "docs/README.md",
-    "docs/attach.md",
-    "docs/benchmarks.md",
-    "docs/clusters.md#tables",
-    "docs/config.md",
-    "docs/histories.md",
-    "docs/hunt.md",
-    "docs/install.md#docker",
-    "docs/install.md#packages",
-    "docs/install.md#ubuntu",
-    "docs/kubernetes.md",
-    "docs/maelstrom.md#network",
-    "docs/tutorial.md",
-    "docs/urls.md",
-    "docs/your-own-database.md",
-    "results/README.md",
-    "targets/README.md",
-];
-
 /// The file that a link in `page` leads to, relative to the root. The error says what is missing.
 fn resolve(project: &Project, page: &Path, link: &str) -> Result<PathBuf, &'static str> {
     let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
@@ -101,15 +80,6 @@ pub fn broken_mentions(project: &Project) -> Vec<String> {
         }
     }
     problems
-}
-
-/// Installed releases keep printing these addresses, so a page that moves must leave a link behind.
-pub fn broken_released_addresses(project: &Project) -> Vec<String> {
-    let problem = |address: &&str| {
-        let problem = resolve(project, Path::new("README.md"), address).err()?;
-        Some(format!("{address}: {problem}"))
-    };
-    RELEASED_ADDRESSES.iter().filter_map(problem).collect()
 }
 
 fn mentions(line: &str) -> impl Iterator<Item = &str> {

@@ -50,11 +50,6 @@ fn pages_named_in_code_exist() {
 }
 
 #[test]
-fn pages_that_a_release_names_exist() {
-    assert_none(&links::broken_released_addresses(&PROJECT));
-}
-
-#[test]
 fn documented_command_lines_parse() {
     assert_none(&commands::rejected(&PROJECT));
 }

@@ -6,9 +6,9 @@ use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use splitbrain::plan;
-use splitbrain::sandbox::Inside;
 use splitbrain_checkers::history::Time;
+use splitbrain_plan as plan;
+use splitbrain_sandbox::Inside;
 
 use crate::stage::{Stage, confirmed};
 

@@ -9,15 +9,15 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use splitbrain::plan;
-use splitbrain::sandbox::{
-    self, Inside, LinkEvent, LinkState, Network, Prober, Running, SandboxLinks, Side,
-    system_program,
-};
-use splitbrain::support::clock::Clock;
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::{Link, Partition, Proof};
 use splitbrain_injectors::links::Quality;
+use splitbrain_plan as plan;
+use splitbrain_sandbox::{
+    self, Inside, LinkEvent, LinkState, Network, Prober, Running, SandboxLinks, Side,
+    system_program,
+};
+use splitbrain_support::clock::Clock;
 
 use crate::measure::measure;
 use crate::stage::{Stage, addresses, confirmed};
@@ -40,10 +40,10 @@ pub fn run(name: &str, arguments: &[String]) -> ExitCode {
         return ExitCode::SUCCESS;
     }
     if name == "doctor" {
-        let checks = splitbrain::backend::doctor::examine();
-        print!("{}", splitbrain::backend::doctor::render(&checks, 80));
+        let checks = splitbrain_backend::doctor::examine();
+        print!("{}", splitbrain_backend::doctor::render(&checks, 80));
         println!("{}", serde_json::to_string(&checks).unwrap());
-        return ExitCode::from(u8::from(!splitbrain::backend::doctor::healthy(&checks)));
+        return ExitCode::from(u8::from(!splitbrain_backend::doctor::healthy(&checks)));
     }
     let began = Instant::now();
     let inside = match sandbox::enter() {

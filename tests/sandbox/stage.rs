@@ -10,12 +10,12 @@ use std::time::Duration;
 
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
-use splitbrain::faults::partition::{Cut, SandboxNemesis, cut_links, union};
-use splitbrain::plan;
-use splitbrain::sandbox::{Inside, LinkEvent, Network, Prober, second_ip_of};
-use splitbrain::support::clock::Clock;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::{Partition, Proof};
+use splitbrain_faults::kinds::partition::{Cut, SandboxNemesis, cut_links, union};
+use splitbrain_plan as plan;
+use splitbrain_sandbox::{Inside, LinkEvent, Network, Prober, second_ip_of};
+use splitbrain_support::clock::Clock;
 
 pub fn addresses(count: u8) -> Vec<(Name, Ipv4Addr)> {
     (1..=count).map(|i| (Name::from(format!("n{i}")), Ipv4Addr::new(10, 77, 0, i))).collect()

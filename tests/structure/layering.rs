@@ -60,7 +60,7 @@ fn assert_stages(name: &str, stages: &[&str], shared: &[&str]) {
         let within = file.strip_prefix(&root).unwrap();
         let stage = Path::new(within.iter().next().unwrap()).file_stem().unwrap();
         // The crate's API is above all stages.
-        if ["lib", "compat"].iter().chain(shared).any(|other| stage == *other) {
+        if ["lib"].iter().chain(shared).any(|other| stage == *other) {
             continue;
         }
         let position = stages.iter().position(|it| stage == *it).expect("a listed stage");

@@ -1,4 +1,4 @@
-//! Patterns that may appear only in the released API, the stored formats and tests. Each is a way to keep data
+//! Patterns that may appear only in the stored formats and in tests. Each is a way to keep data
 //! in a field that means something else, or to branch on a name where a trait or a table should decide.
 
 use std::fs;
@@ -6,12 +6,11 @@ use std::path::{Path, PathBuf};
 
 use crate::{root, sources};
 
-/// Whether the file has released API or a stored format, which cannot change.
+/// Whether the file has a stored format, which cannot change.
 fn is_frozen(file: &Path) -> bool {
-    file.with_extension("").iter().any(|part| part == "compat")
-        || ["api", "faults/format", "plan/format", "spec/format", "workload/stored_types.rs"]
-            .iter()
-            .any(|it| file.starts_with(it))
+    ["faults/format", "plan/format", "spec/format", "workload/stored_types.rs"]
+        .iter()
+        .any(|it| file.starts_with(it))
 }
 
 /// A line of production code, or a whole `use` declaration.
@@ -22,7 +21,7 @@ struct Line {
     text: String,
 }
 
-/// The lines before the unit tests. Re-exports from `compat` are left out: they keep released paths.
+/// The lines before the unit tests.
 fn lines_of(file: &Path, code: &str) -> Vec<Line> {
     let mut lines: Vec<Line> = Vec::new();
     let is_use =
@@ -36,7 +35,6 @@ fn lines_of(file: &Path, code: &str) -> Vec<Line> {
             _ => lines.push(Line { file: file.into(), number, text: text.into() }),
         }
     }
-    lines.retain(|line| !(line.text.starts_with("pub use ") && line.text.contains("::compat::")));
     lines
 }
 
@@ -117,14 +115,6 @@ impl Line {
 }
 
 #[test]
-fn released_encodings_stay_in_compat() {
-    forbid("add a typed field to `spec`, and convert it in `plan::format`", |line| {
-        line.has(&["$splitbrain", "extras(", "TargetRef::parse", "NodeFault"])
-            || line.has_word(&["BOTH_WAYS", "RENDERED", "GROW_ONLY", "KEYLESS"])
-    });
-}
-
-#[test]
 fn no_code_asks_which_data_type_it_has() {
     forbid("add a method or a property to `WorkloadType`", |line| {
         line.compares_a_data_type() || line.has_word(&["is_watch", "is_sql"])
@@ -134,13 +124,6 @@ fn no_code_asks_which_data_type_it_has() {
 #[test]
 fn no_code_compares_the_name_of_a_check() {
     forbid("ask the check's entry in the table of checks", Line::compares_a_check);
-}
-
-#[test]
-fn the_released_commands_stay_in_compat() {
-    forbid("use the private command enum of `cli`", |line| {
-        line.has(&["AnyCommand", "BasicCommand", "fn hidden("])
-    });
 }
 
 /// The options of a fault are JSON too, in `faults::Options`, and so are those of a server.
@@ -183,7 +166,4 @@ fn the_rules_recognise_their_patterns() {
     assert!(breaks("use crate::{\n    faults,\n    plan::Plan,\n};", planner));
     assert!(breaks("let it = crate::plan::load();", planner));
     assert!(!breaks("use crate::planned;\nmod tests {\nuse crate::plan;", planner));
-    let released = |line: &Line| line.has(&["NodeFault"]);
-    assert!(!breaks("pub use crate::plan::compat::{\n    NodeFault,\n};", released));
-    assert!(breaks("use crate::plan::compat::{\n    NodeFault,\n};", released));
 }

@@ -1,7 +1,7 @@
 //! Properties of the built-in recipes that need no running server.
 
 use serde_json::Value;
-use splitbrain::plan::OWN_TARGETS;
+use splitbrain_plan::OWN_TARGETS;
 use splitbrain_targets::TARGETS;
 
 /// The recipes that start servers. The others describe existing clusters, which have no logs.

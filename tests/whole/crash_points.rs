@@ -2,7 +2,7 @@
 
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
-use splitbrain::store::{Call, RunFolder};
+use splitbrain_store::{Call, RunFolder};
 
 use crate::scene::{Scene, eventually, faults, text};
 use crate::support::{self, Run};

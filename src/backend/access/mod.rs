@@ -22,8 +22,6 @@ use nix::sys::signal::Signal;
 pub(crate) use rights::as_root;
 use splitbrain_spec::Site;
 
-pub use crate::compat::access::{command_line, open};
-
 /// What a program on a machine said.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Output {

@@ -14,7 +14,6 @@ use splitbrain_spec::Site;
 
 use super::rights::run_as_root;
 use super::{AccessError, Machine, Output};
-pub use crate::compat::access::enter;
 
 /// The network namespace of a process of this host.
 #[derive(Debug)]

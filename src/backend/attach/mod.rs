@@ -52,8 +52,6 @@ pub use preflight::{check_safety, check_shell_writes, missed_ports, preflight};
 pub use splitbrain_faults::Servers;
 use splitbrain_support::screen::say;
 
-pub use crate::compat::attach::{commands, examine, example_rules, machines};
-
 /// Prints notes for the user, and logs them.
 fn tell(sentences: &[String]) {
     for sentence in sentences {

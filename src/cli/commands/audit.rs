@@ -21,7 +21,6 @@ use splitbrain_support::screen::{Detail, Screen, say};
 use splitbrain_support::text;
 
 use super::{harness_error, now, refuse, runtime, unwritable};
-pub use crate::cli::compat::commands::audit;
 use crate::cli::messages::rejection_reason;
 use crate::cli::prepare::loading::{
     host_rejection, missing_programs, programs_present, with_registry,

@@ -10,7 +10,6 @@ use splitbrain_support::screen::{Screen, say};
 
 use super::run::{RunSettings, play};
 use super::{harness_error, refuse};
-pub use crate::cli::compat::commands::cost;
 use crate::cli::prepare::loading;
 use crate::cli::{CostArgs, RunOptions, Selection, TargetUse};
 

@@ -11,7 +11,6 @@ use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::Screen;
 
 use super::{harness_error, refuse, runtime};
-pub use crate::cli::compat::commands::doctor;
 use crate::cli::prepare::loading::existing_cluster;
 use crate::cli::prepare::{discover, loading};
 use crate::cli::{Selection, TargetArgs, TargetUse};

@@ -25,7 +25,6 @@ use splitbrain_workload::REGISTER;
 use tokio::sync::mpsc;
 
 use super::{harness_error, refuse};
-pub use crate::cli::compat::commands::driver_test;
 use crate::cli::prepare::loading::{programs_present, target};
 use crate::cli::{DriverTestArgs, TargetUse};
 

@@ -21,7 +21,6 @@ use splitbrain_support::exit::Exit;
 use tokio::runtime::Runtime;
 
 use super::{harness_error, runtime};
-pub use crate::cli::compat::commands::heal;
 use crate::cli::prepare::loading::{existing_cluster, with_registry};
 use crate::cli::{Selection, TargetArgs, TargetUse};
 

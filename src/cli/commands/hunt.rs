@@ -28,7 +28,6 @@ use splitbrain_support::screen::{inform, say};
 use splitbrain_support::text::plain;
 
 use super::{harness_error, print_plan, refuse, unwritable};
-pub use crate::cli::compat::commands::{hunt, hunt_with};
 use crate::cli::prepare::consent::Faults;
 use crate::cli::prepare::loading::{
     programs_present, registry, require_one_version, with_registry,

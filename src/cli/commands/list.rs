@@ -24,7 +24,6 @@ use splitbrain_workload::TYPES;
 
 use super::{harness_error, refuse};
 use crate::cli::Listing;
-pub use crate::cli::compat::commands::list;
 use crate::cli::prepare::loading;
 
 #[derive(Debug, Args)]

@@ -20,7 +20,6 @@ use splitbrain_support::screen::{self, Screen};
 use splitbrain_support::text;
 
 use super::{harness_error, now, print_plan, refuse, unwritable};
-pub use crate::cli::compat::commands::matrix;
 use crate::cli::prepare::consent;
 use crate::cli::prepare::loading::{missing_programs, registry, with_registry};
 use crate::cli::{MatrixArguments, TargetArgs, TargetUse};

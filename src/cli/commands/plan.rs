@@ -8,7 +8,6 @@ use splitbrain_spec::{Note, PhaseSpec, RunSpec};
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::{Detail, Screen, say, wrap};
 
-pub use crate::cli::compat::commands::{plan, plan_with};
 use crate::cli::prepare::loading::{Planned, planned_with, request};
 use crate::cli::prepare::{command, consent, images};
 use crate::cli::{PlanArguments, RunOptions, TargetArgs};

@@ -23,7 +23,6 @@ use splitbrain_support::screen::{inform, say};
 use super::run::{self, RunSettings};
 use super::{audit, harness_error, hunt, refuse, suite};
 use crate::cli::ToleranceOptions;
-pub use crate::cli::compat::commands::report;
 use crate::cli::prepare::criteria::Criteria;
 
 /// An opener that has not failed by then is the browser itself.

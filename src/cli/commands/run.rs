@@ -29,7 +29,6 @@ use splitbrain_support::heartbeat::analysing;
 use splitbrain_support::screen::{self, Detail, Screen};
 
 use super::{harness_error, refuse, unwritable};
-pub use crate::cli::compat::commands::{played, run, run_with};
 use crate::cli::prepare::consent::Faults;
 use crate::cli::prepare::loading::{
     Planned, faults_possible, planned_with, programs_present, registry, request,

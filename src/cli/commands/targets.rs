@@ -7,7 +7,6 @@ use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::say;
 
 use super::{harness_error, refuse};
-pub use crate::cli::compat::commands::install;
 use crate::cli::prepare::{loading, outdated};
 use crate::cli::{InstallArguments, TargetArgs, TargetUse};
 

@@ -19,7 +19,6 @@ use splitbrain_support::screen;
 
 use super::run::{RunSettings, play, say};
 use super::{control, refuse};
-pub use crate::cli::compat::commands::up;
 use crate::cli::prepare::loading::{Planned, with_registry};
 use crate::cli::prepare::{command, discover};
 use crate::cli::{Selection, TargetArgs, TargetUse, UpArguments, UpOptions};

@@ -1,11 +1,9 @@
 //! Moves `user`, `password` and `tls` from the top of a target file into the driver's section.
 
 use std::path::Path;
-use std::sync::Arc;
 
 use serde::Deserialize;
 use splitbrain_drivers::kube_secret::{self, Reference};
-use splitbrain_support::document::source::Source;
 use splitbrain_support::document::{Entry, Kind, Node};
 
 use super::attached::at_home;
@@ -46,12 +44,7 @@ pub fn join(reader: &Reader, fields: &Fields, registry: &Registry, recipe: &mut 
 
 /// Finishes the login in a target's section, once it is known where the file is: passwords are texts
 /// as they were written, and paths begin in the file's folder. So do those of `proto`.
-pub fn settle(recipe: &mut Recipe, source: &Arc<Source>) {
-    settle_with(recipe, &Reader::new(source));
-}
-
-/// As [`settle`], for a target that may extend other files.
-pub(crate) fn settle_with(recipe: &mut Recipe, reader: &Reader) {
+pub(crate) fn settle(recipe: &mut Recipe, reader: &Reader) {
     let Some(folder) = recipe.folder.clone() else { return };
     let Some(Entry { value: Node { kind: Kind::Map(entries), .. }, .. }) = &mut recipe.section
     else {

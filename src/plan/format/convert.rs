@@ -147,7 +147,7 @@ impl From<&Workload> for WorkloadSpec {
         } = workload.clone();
         WorkloadSpec {
             name,
-            data_type: data_type.implementation(),
+            data_type: splitbrain_workload::find(data_type.name).expect("a built-in type"),
             promise,
             operations,
             keys,

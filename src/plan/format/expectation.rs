@@ -126,22 +126,6 @@ impl From<Expectation> for String {
     }
 }
 
-/// The verdicts among them.
-pub fn verdicts(expected: &[Expectation]) -> impl Iterator<Item = Kind> {
-    expected.iter().filter_map(|expectation| match expectation {
-        Expectation::Verdict(kind) => Some(*kind),
-        Expectation::Limit(_) => None,
-    })
-}
-
-/// The limits among them.
-pub fn limits(expected: &[Expectation]) -> impl Iterator<Item = &Limit> {
-    expected.iter().filter_map(|expectation| match expectation {
-        Expectation::Verdict(_) => None,
-        Expectation::Limit(limit) => Some(limit),
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -41,9 +41,6 @@ pub enum Quantity {
     MadeUp,
 }
 
-/// The metrics of the first release. `splitbrain list figures` shows all.
-pub const FIGURES: [Figure; 15] = first_rows();
-
 static ALL: [Figure; expect::FIGURES.len()] = first_rows();
 
 const fn first_rows<const N: usize>() -> [Figure; N] {
@@ -106,7 +103,7 @@ mod tests {
         for figure in &expect::FIGURES {
             assert_eq!(Figure::of(figure).internal().quantity, figure.quantity);
         }
-        for figure in FIGURES {
+        for figure in &ALL[..15] {
             let name = figure.name;
             assert_eq!(Figure { name: "own", ..figure }.internal().name, name);
         }

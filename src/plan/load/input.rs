@@ -187,7 +187,7 @@ pub fn read_recipe(
         };
         let mut recipe = Recipe { folder, ..recipe };
         recipe.overridden_sizes.extend(overridden_sizes);
-        login::settle_with(&mut recipe, reader);
+        login::settle(&mut recipe, reader);
         let flag = attached::Flag { line: &line, bytes, file: root, registry, pinned };
         let mut name = name.to_string();
         let has_pods = match &target.source {

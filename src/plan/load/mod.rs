@@ -4,7 +4,6 @@ mod adapt;
 mod alternatives;
 mod changes;
 mod command;
-mod compat;
 mod extension;
 mod files;
 mod input;

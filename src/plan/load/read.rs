@@ -17,7 +17,7 @@ use super::kinds::Kind;
 use super::node_count::Assignment;
 use super::other_target::NamedTarget;
 use super::planner::{self, Cache};
-use super::{Context, Purpose, compat, member_settings, node_count, search_space, top_level};
+use super::{Context, Purpose, member_settings, node_count, search_space, top_level};
 use crate::arguments::Arguments;
 use crate::cluster::recipe::Recipe;
 use crate::cluster::versions::rebase;
@@ -130,8 +130,6 @@ pub fn files<'a>(
         let single;
         (selected, single) = members::select(reader, root, index).unzip();
         let root = single.as_ref().unwrap_or(root);
-        let with_client = compat::with_redis_py_client(root, &request.target);
-        let root = with_client.as_ref().unwrap_or(root);
         let seed = request.seed.or(workload::own_seed(reader, root)).unwrap_or(seed);
         if !may_be_open || !search_space::is_open(root, is_built_in.then_some(&request.workload)) {
             let soak = super::soak::length(request).filter(|_| request.time.is_none());

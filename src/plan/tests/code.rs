@@ -182,16 +182,14 @@ fn a_library_may_retry_by_itself() {
 }
 
 #[test]
-fn the_target_of_redis_py_tests_that_library_or_is_rejected() {
-    let client = |workload: &str| {
+fn the_target_of_redis_py_requires_a_client() {
+    let load = |workload: &str| {
         let target = "findings/redis-py".into();
         let request = RunRequest { workload: workload.into(), target, ..RunRequest::default() };
-        let plan = with_registry(|it| Ok(load_spec(&request, it).ok())).unwrap()?;
-        Some(plan.workload.code().unwrap().built_in().unwrap())
+        with_registry(|it| Ok(load_spec(&request, it))).unwrap()
     };
-    for workload in ["findings/redis-py-retries", "single"] {
-        assert!(client(workload).expect(workload).contains("from redis import"));
-    }
-    // The client's `add` increments a counter.
-    assert_eq!(client("set"), None);
+    let plan = load("findings/redis-py-retries").unwrap();
+    assert!(plan.workload.code().unwrap().built_in().unwrap().contains("from redis import"));
+    let errors = load("single").unwrap_err().to_string();
+    assert!(errors.contains("`code"), "{errors}");
 }

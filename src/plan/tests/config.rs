@@ -14,9 +14,10 @@ use std::fs;
 use splitbrain_spec::{RunRequest, RunSpec, ServerSpec, TargetRef};
 
 use super::server;
+use crate::format::Plan;
 use crate::output::summary::printed;
 use crate::tests::built_ins::registry;
-use crate::{Plan, load_faults, load_spec, workload_yaml};
+use crate::{load_faults, load_spec, workload_yaml};
 
 const WORKLOAD: &str = "type: register\nphases: [{ healthy: 2s }, { settle: 2s }]\n";
 

@@ -4,7 +4,8 @@ use splitbrain_spec::{RunSpec, TargetRef, TargetSource, TargetSpec};
 use splitbrain_targets::members::Roles;
 
 use super::{TARGET, good, load_texts, registry};
-use crate::{Plan, load_target_spec, plan_file};
+use crate::format::Plan;
+use crate::{load_target_spec, plan_file};
 
 const WORKLOAD: &str =
     "type: register\noperations: { read: 1, write: 1 }\nphases: [{ healthy: 3s }]\n";

@@ -8,7 +8,6 @@ use splitbrain_spec::Note;
 use splitbrain_support::text::{self, is_xml};
 
 use super::{Case, TestResult};
-pub use crate::compat::junit::without_verdict;
 
 /// The file of a run.
 pub fn junit(data: &RunData) -> Result<String, SerializeError> {

@@ -1,6 +1,5 @@
 //! The state that all clients of a workload share.
 
-use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -19,7 +18,7 @@ use super::routing::WaitingSessions;
 use crate::observe::feed::Events;
 use crate::observe::record::{Entry, Recorder};
 
-pub(crate) struct ClientContext {
+pub struct ClientContext {
     /// The driver for the workload's data type.
     pub driver: Arc<dyn Driver>,
     /// The driver for registers, which the probes use.
@@ -30,13 +29,13 @@ pub(crate) struct ClientContext {
     pub workload: WorkloadSpec,
     pub seed: u64,
     pub clock: Clock,
-    pub objects: MaybeOwned<Objects>,
-    pub warm_up_objects: MaybeOwned<Objects>,
-    pub recorder: MaybeOwned<Recorder>,
-    pub tally: MaybeOwned<Tally>,
+    pub objects: Objects,
+    pub warm_up_objects: Objects,
+    pub recorder: Recorder,
+    pub tally: Tally,
     /// Receives the errors that end the run without a verdict.
     pub faults: mpsc::UnboundedSender<HarnessFault>,
-    pub next_process: MaybeOwned<AtomicU64>,
+    pub next_process: AtomicU64,
     /// Empty if clients are sticky.
     pub sessions: WaitingSessions,
     pub duties: NodeDuties,
@@ -72,34 +71,5 @@ impl ClientContext {
     /// The workload's objects, or those of the warm-up.
     pub(super) fn objects(&self, of_workload: bool) -> &Objects {
         if of_workload { &self.objects } else { &self.warm_up_objects }
-    }
-}
-
-/// Mutable state that the run owns, or that belongs to a library user's [`Shared`](super::Shared).
-pub(crate) enum MaybeOwned<T> {
-    Owned(T),
-    Borrowed(Box<dyn Deref<Target = T> + Send + Sync>),
-}
-
-impl<T> Deref for MaybeOwned<T> {
-    type Target = T;
-
-    fn deref(&self) -> &T {
-        match self {
-            MaybeOwned::Owned(value) => value,
-            MaybeOwned::Borrowed(value) => value,
-        }
-    }
-}
-
-impl<T> From<T> for MaybeOwned<T> {
-    fn from(value: T) -> Self {
-        MaybeOwned::Owned(value)
-    }
-}
-
-impl<T: Default> Default for MaybeOwned<T> {
-    fn default() -> Self {
-        T::default().into()
     }
 }

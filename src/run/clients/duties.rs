@@ -19,10 +19,10 @@ pub(crate) struct Duties {
 }
 
 #[derive(Default)]
-pub(crate) struct NodeDuties {
+pub struct NodeDuties {
     /// A node without an entry has both.
     by_node: RwLock<BTreeMap<Name, Duties>>,
-    pub reads: Reads,
+    pub(crate) reads: Reads,
     /// The target's `operations`, if the driver cannot tell which ones its program implements.
     listed: Option<Vec<Function>>,
     /// Whether that list may be only the default, and the warm-up has objects to probe instead.

@@ -76,7 +76,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use splitbrain_checkers::history::{Kind, Name, Value};
-    use splitbrain_workload::{Keys, REGISTER, REGISTER_TYPE};
+    use splitbrain_workload::{Keys, REGISTER_TYPE};
 
     use super::*;
 
@@ -109,7 +109,7 @@ mod tests {
     }
 
     fn registers() -> Objects {
-        Objects::new(&REGISTER, Keys::new("k", 3, Some(4), None), &Default::default())
+        Objects::of(&REGISTER_TYPE, Keys::new("k", 3, Some(4), None), &Default::default())
     }
 
     fn stream(seed: u64, client: u64) -> Vec<Request> {

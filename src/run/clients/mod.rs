@@ -21,7 +21,6 @@ mod background;
 mod batches;
 mod beside;
 mod collisions;
-mod compat;
 mod contents;
 mod context;
 mod duties;
@@ -52,20 +51,17 @@ use splitbrain_checkers::history::{Function, Name, Operation, Value};
 use splitbrain_drivers::Patience;
 use splitbrain_faults::Pausable;
 use splitbrain_targets::driver::{Node, Request};
-use splitbrain_workload::DataType;
 use splitbrain_workload::final_reads::SettleClient;
-pub use splitbrain_workload::final_reads::replicas::Copy;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
-pub(crate) use self::context::{ClientContext, MaybeOwned};
+pub use self::context::ClientContext;
 use self::duties::Duties;
 pub(super) use self::duties::NodeDuties;
 pub(crate) use self::group::ClientGroup;
 pub(super) use self::service::{Probe, ServiceProbe};
 use self::suspension::Suspension;
 use super::controller::Seen;
-pub use crate::clients::compat::Shared;
 
 /// Operations so far: how many, for the progress line, and what they tell of the cluster.
 #[derive(Debug, Default)]
@@ -137,7 +133,6 @@ struct Told {
 /// The handle of one node's clients. Dropping it ends the thread, whatever it waits for.
 pub struct NodeClients {
     pub node: Name,
-    pub(crate) data_type: &'static DataType,
     pub(crate) duties: Duties,
     mode: watch::Sender<Mode>,
 
@@ -149,7 +144,7 @@ pub struct NodeClients {
 
 impl NodeClients {
     /// Starts the thread; `enter` is called on it first (to enter the node's namespace).
-    pub(crate) fn spawn(
+    pub fn spawn(
         shared: Arc<ClientContext>,
         node: Node,
         enter: impl FnOnce() -> Result<(), String> + Send + 'static,
@@ -174,7 +169,6 @@ impl NodeClients {
             watch::channel(Rate { usual: shared.workload.rate, most: None });
         let suspension = Arc::<Suspension>::default();
         let (commands, command_receiver) = mpsc::unbounded_channel();
-        let (name, data_type) = (node.name.clone(), shared.workload.data_type.info());
         let duties = shared.duties_of(node);
         let told = Told {
             duties,
@@ -186,8 +180,7 @@ impl NodeClients {
         };
         (
             NodeClients {
-                node: name,
-                data_type,
+                node: node.name.clone(),
                 duties,
                 mode,
                 rate,

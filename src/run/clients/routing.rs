@@ -28,7 +28,7 @@ pub(super) struct ClientSession {
 
 /// The sessions without an operation in flight, by the index of their next node.
 #[derive(Default)]
-pub(crate) struct WaitingSessions(Mutex<BTreeMap<usize, VecDeque<ClientSession>>>);
+pub struct WaitingSessions(Mutex<BTreeMap<usize, VecDeque<ClientSession>>>);
 
 impl WaitingSessions {
     /// The latest arrival, which is the most likely to be ahead of the node.

@@ -188,10 +188,9 @@ impl<'a> Startup<'a> {
             objects: objects
                 .with_canaries(canaries)
                 .with_write_once(writer)
-                .with_targeting(plan.workload.load.key_choice.is_targeted())
-                .into(),
-            warm_up_objects: warm_up_objects.into(),
-            recorder: recorder.into(),
+                .with_targeting(plan.workload.load.key_choice.is_targeted()),
+            warm_up_objects,
+            recorder,
             tally: Default::default(),
             sessions: Default::default(),
             duties: NodeDuties::of(plan),

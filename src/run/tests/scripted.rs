@@ -69,7 +69,7 @@ impl Nodes {
         let registers = Arc::new(Scripted { data_type: data_type.name, script, node: 0 });
         let (directory, clock) = (tempfile::tempdir().unwrap(), Clock::start());
         let objects =
-            |prefix| Objects::new(data_type, Keys::new(prefix, 1, None, None), &Default::default());
+            |prefix| Objects::of(data_type, Keys::new(prefix, 1, None, None), &Default::default());
         let shared = Arc::new(ClientContext {
             addresses: Default::default(),
             sessions: Default::default(),
@@ -80,14 +80,12 @@ impl Nodes {
             workload: WorkloadSpec { data_type, timeout: PATIENCE, ..closed_loop() },
             seed: 1,
             clock,
-            objects: objects("k").into(),
-            warm_up_objects: objects("warm-up-").for_warm_up().into(),
-            recorder: Recorder::create(&directory.path().join("history.jsonl"), clock)
-                .unwrap()
-                .into(),
+            objects: objects("k"),
+            warm_up_objects: objects("warm-up-").for_warm_up(),
+            recorder: Recorder::create(&directory.path().join("history.jsonl"), clock).unwrap(),
             tally: Default::default(),
             faults: mpsc::unbounded_channel().0,
-            next_process: AtomicU64::new(1).into(),
+            next_process: AtomicU64::new(1),
         });
         let start =
             |node: &Node| NodeClients::spawn(shared.clone(), node.clone(), || Ok(())).unwrap();

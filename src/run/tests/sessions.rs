@@ -89,7 +89,7 @@ impl TwoNodes {
             objects: objects(),
             warm_up_objects: objects(),
             workload,
-            recorder: Recorder::create(&history, clock).unwrap().into(),
+            recorder: Recorder::create(&history, clock).unwrap(),
             tally: Default::default(),
             faults: mpsc::unbounded_channel().0,
             next_process: Default::default(),

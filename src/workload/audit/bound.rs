@@ -6,10 +6,11 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::convergence::DataType::Register;
 use splitbrain_checkers::history::{History, Operation, Outcome, Value};
 
-use super::{DataType, Trail, trails};
+use super::{Trail, trails};
+use crate::WorkloadType;
 
 /// `lost` writes are missing from the final reads.
-pub fn most_lost(data_type: &DataType, history: &History, lost: usize) -> usize {
+pub fn most_lost(data_type: &'static dyn WorkloadType, history: &History, lost: usize) -> usize {
     let writes = || history.operations.iter().filter(|it| it.class() == Some(Class::Write));
     let count = |outcome| writes().filter(|it| it.outcome == outcome).count();
     let is_unit = |it: &Operation| {
@@ -77,7 +78,7 @@ mod tests {
             ("set", "0 add@k 1 0..1; 0 add@k 2 2..3; 0 add@k 3 6..", 1),
         ] {
             let history = notation::history(&lines.replace("; ", "\n"));
-            assert_eq!(most_lost(DataType::find(name).unwrap(), &history, 1), most, "{lines}");
+            assert_eq!(most_lost(crate::find(name).unwrap(), &history, 1), most, "{lines}");
         }
     }
 }

@@ -23,8 +23,8 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use splitbrain::workload::TYPES;
 use splitbrain_targets::tools;
+use splitbrain_workload::TYPES;
 
 use crate::namespace::Namespace;
 use crate::scene::{Scene, Started};

@@ -26,7 +26,7 @@ use super::{
     Answer, Completions, Examined, Refusal, Request, alternatives, beginning, examine,
     mismatch_note, plan, remarks, session_note,
 };
-use crate::cli::CheckArguments;
+use crate::cli::check::CheckArgs;
 
 /// Precedes the flags that were guessed for an unreadable file.
 pub(super) const PROPOSAL: &str =
@@ -179,11 +179,11 @@ fn check_input(
 fn prove(
     table: &Table,
     checker: &Checker,
-    arguments: &CheckArguments,
+    arguments: &CheckArgs,
     more_notes: &[String],
 ) -> Option<Summary> {
     let (level, limits) =
-        (Level::selected(checker, arguments.isolation)?, super::limits(arguments));
+        (Level::selected(checker, arguments.isolation_option())?, super::limits(arguments));
     let finding = within(arguments.time_limit, limits, |it| prove_plume(table, level, &it))?;
     let (ok, fail) = table.outcomes();
     Some(Summary {
@@ -200,7 +200,7 @@ fn prove(
 fn check_packed(
     reading: PackedReading,
     checker: &Checker,
-    arguments: &CheckArguments,
+    arguments: &CheckArgs,
     time: Duration,
     wants_notes: bool,
 ) -> Summary {
@@ -230,11 +230,10 @@ fn check_packed(
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser;
     use splitbrain_checkers::format::read_with;
 
     use super::*;
-    use crate::cli::{Cli, Command};
+    use crate::cli::commands::check::tests::arguments_of;
 
     /// Several blocks of transactions or register operations, in which each read returns the last write.
     /// With a `stale` read, that one returns the initial value.
@@ -279,8 +278,9 @@ mod tests {
                 std::fs::write(file.path(), &text).unwrap();
                 let line =
                     [&["splitbrain", "check", file.path().to_str().unwrap()][..], flags].concat();
-                let Command::Check(arguments) = Cli::parse_from(line).command else { panic!() };
-                let (checker, arguments) = (arguments.model.unwrap(), Request::from(&arguments));
+                let arguments = arguments_of(line);
+                let (checker, arguments) =
+                    (arguments.checker().unwrap(), Request::from(&arguments));
                 let checked = check(file.path(), checker, &arguments, true).unwrap();
                 let general = examine(
                     read_with(text.as_bytes(), &arguments.mapping).unwrap(),

@@ -327,10 +327,9 @@ impl Counts {
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser;
 
     use super::*;
-    use crate::cli::{Cli, Command};
+    use crate::cli::commands::check::tests::arguments_of;
 
     #[test]
     fn a_line_fits_a_terminal() {
@@ -380,8 +379,8 @@ mod tests {
         assert_eq!(files.len(), 3, "{files:?}");
         let arguments =
             ["splitbrain", "check", "--model", "register", store.path().to_str().unwrap()];
-        let Command::Check(arguments) = Cli::parse_from(arguments).command else { panic!() };
-        assert_eq!(check(arguments.model.unwrap(), &Request::from(&arguments)), Exit::Valid);
+        let arguments = arguments_of(arguments);
+        assert_eq!(check(arguments.checker().unwrap(), &Request::from(&arguments)), Exit::Valid);
     }
 
     #[test]

@@ -45,14 +45,12 @@ use splitbrain_support::memory;
 use splitbrain_support::text::count;
 
 use super::{harness_error, refuse};
-use crate::cli::CheckArguments;
 use crate::cli::check::CheckArgs;
-pub use crate::cli::compat::commands::check;
 
-/// The released arguments, and those that they cannot hold.
+/// The arguments, with their mapping loaded.
 #[derive(Clone)]
 pub(crate) struct Request<'a> {
-    arguments: &'a CheckArguments,
+    arguments: &'a CheckArgs,
     mapping: Mapping,
     /// The file of `--html`.
     html: Option<&'a Path>,
@@ -63,8 +61,8 @@ pub(crate) struct Request<'a> {
     may_have_damaged_values: bool,
 }
 
-impl<'a> From<&'a CheckArguments> for Request<'a> {
-    fn from(arguments: &'a CheckArguments) -> Request<'a> {
+impl<'a> From<&'a CheckArgs> for Request<'a> {
+    fn from(arguments: &'a CheckArgs) -> Request<'a> {
         let (mapping, elapsed) = (Mapping::default(), Duration::ZERO);
         Request {
             arguments,
@@ -78,9 +76,9 @@ impl<'a> From<&'a CheckArguments> for Request<'a> {
 }
 
 impl Deref for Request<'_> {
-    type Target = CheckArguments;
+    type Target = CheckArgs;
 
-    fn deref(&self) -> &CheckArguments {
+    fn deref(&self) -> &CheckArgs {
         self.arguments
     }
 }
@@ -90,16 +88,16 @@ pub(in crate::cli) fn command(flags: &CheckArgs) -> Exit {
         Ok(mapping) => {
             let (html, program) = (flags.html.as_deref(), flags.model_program.as_ref());
             let mapping = if program.is_some() { mapping.verbatim() } else { mapping };
-            execute(&Request { mapping, html, program, ..Request::from(&flags.check) })
+            execute(&Request { mapping, html, program, ..Request::from(flags) })
         }
         Err(error) => refuse(error),
     }
 }
 
-pub(crate) fn execute(arguments: &Request<'_>) -> Exit {
+fn execute(arguments: &Request<'_>) -> Exit {
     let html = arguments.html;
     memory::exit_when_exhausted(Exit::BadArguments);
-    let Some(checker) = arguments.model.or(arguments.program.map(|_| &program::LABEL)) else {
+    let Some(checker) = arguments.checker().or(arguments.program.map(|_| &program::LABEL)) else {
         return refuse(which_model(&arguments.history));
     };
     let checker = checker.standalone();
@@ -254,7 +252,8 @@ fn examine(
     let operations = &reading.history.operations;
     let is_presumed = |it: &&Operation| it.error.as_deref() == Some(PRESUMED_MISMATCH);
     notes.extend(mismatch_note(operations.iter().filter(is_presumed).count(), checker, arguments));
-    let check = Level::selected(checker, arguments.isolation).map_or(checker.check, Level::name);
+    let check =
+        Level::selected(checker, arguments.isolation_option()).map_or(checker.check, Level::name);
     if let Some(finding) = incomplete(check, operations.len(), &reading.problems) {
         return Ok(Examined { reading, finding, notes, alternatives });
     }
@@ -283,11 +282,7 @@ fn examine(
     Ok(Examined { reading, finding, notes, alternatives })
 }
 
-fn mismatch_note(
-    mismatches: usize,
-    checker: &Checker,
-    arguments: &CheckArguments,
-) -> Option<String> {
+fn mismatch_note(mismatches: usize, checker: &Checker, arguments: &CheckArgs) -> Option<String> {
     (mismatches > 0 && [CAS_REGISTER.name, VERSIONED_KV.name].contains(&checker.name) && !arguments.observe_failed_cas).then(|| {
         let mismatches = count(mismatches, "presumed cas mismatch", "presumed cas mismatches");
         format!("ignored {mismatches}; pass --observe-failed-cas if such a failure proves that the value differed")
@@ -295,25 +290,21 @@ fn mismatch_note(
 }
 
 /// Plume's format defines the initial value itself.
-fn beginning<'a>(arguments: &'a CheckArguments, notes: &[String]) -> &'a Beginning {
+fn beginning<'a>(arguments: &'a CheckArgs, notes: &[String]) -> &'a Beginning {
     static NIL: Beginning = Beginning::Known(Value::Nil);
     if plume::is_source(notes) { &NIL } else { &arguments.initial }
 }
 
 /// Other tools include session order in read atomic and causal, so a pass here could mislead.
-fn session_note(
-    finding: &Finding,
-    checker: &Checker,
-    arguments: &CheckArguments,
-) -> Option<String> {
-    let stronger = Level::selected(checker, arguments.isolation)?.with_sessions()?.name();
+fn session_note(finding: &Finding, checker: &Checker, arguments: &CheckArgs) -> Option<String> {
+    let stronger = Level::selected(checker, arguments.isolation_option())?.with_sessions()?.name();
     finding
         .validity
         .is_valid()
         .then(|| format!("to check session order, use --isolation {stronger}"))
 }
 
-fn options(arguments: &CheckArguments, clock: Clock) -> Options<'static> {
+fn options(arguments: &CheckArgs, clock: Clock) -> Options<'static> {
     let initial = match &arguments.initial {
         Beginning::Known(value) => value.clone(),
         Beginning::Unknown => Value::Nil,
@@ -322,14 +313,14 @@ fn options(arguments: &CheckArguments, clock: Clock) -> Options<'static> {
         initial,
         observe_failed_cas: arguments.observe_failed_cas,
         negative_balances: arguments.negative_balances,
-        isolation: arguments.isolation,
+        isolation: arguments.isolation_option(),
         clock,
         limits: limits(arguments),
     }
 }
 
 /// `--memory-limit`, capped by the available memory.
-fn limits(arguments: &CheckArguments) -> Limits<'static> {
+fn limits(arguments: &CheckArgs) -> Limits<'static> {
     // Half, because a table that grows is in memory twice.
     let available = usize::try_from(memory::headroom().bytes / 2).unwrap_or(usize::MAX);
     Limits { memory_bytes: arguments.memory_limit.min(available), ..Limits::default() }

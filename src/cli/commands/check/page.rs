@@ -10,10 +10,10 @@ use splitbrain_checkers::checker::Checker;
 use splitbrain_report::page::check::{Checked, page};
 
 use super::{Completions, Examined, beginning, options, print};
-use crate::cli::CheckArguments;
+use crate::cli::check::CheckArgs;
 
 /// Why the page cannot be written there. Only an earlier page is overwritten.
-pub(super) fn rejection(file: &Path, arguments: &CheckArguments) -> Option<String> {
+pub(super) fn rejection(file: &Path, arguments: &CheckArgs) -> Option<String> {
     let mut start = Vec::new();
     let has_other_content = file.is_file()
         && fs::File::open(file)
@@ -37,7 +37,7 @@ pub(super) fn write(
     file: &Path,
     Examined { reading, finding, notes, .. }: Examined,
     checker: &Checker,
-    arguments: &CheckArguments,
+    arguments: &CheckArgs,
 ) -> anyhow::Result<()> {
     let checker = checker.for_history(&reading.history);
     // Other violations can be located only if the initial value is known.

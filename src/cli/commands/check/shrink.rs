@@ -28,7 +28,7 @@ use splitbrain_checkers::ties;
 use splitbrain_support::text::{count, thousands};
 
 use super::{Examined, Request, examine, plume};
-use crate::cli::CheckArguments;
+use crate::cli::check::CheckArgs;
 use crate::cli::messages::explanation_without_details;
 
 /// What was written.
@@ -46,7 +46,7 @@ pub(super) struct Part {
 }
 
 /// Why nothing can be written there, whatever comes of the check.
-pub(super) fn unfit(file: &Path, arguments: &CheckArguments) -> Option<String> {
+pub(super) fn unfit(file: &Path, arguments: &CheckArgs) -> Option<String> {
     let (shown, history) = (file.display(), &arguments.history);
     let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
     let is_history =
@@ -178,12 +178,11 @@ impl fmt::Display for Part {
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser;
     use splitbrain_support::exit::Exit;
 
     use super::*;
-    use crate::cli::commands::check::check;
-    use crate::cli::{Cli, Command};
+    use crate::cli::commands::check::command;
+    use crate::cli::commands::check::tests::arguments_of;
 
     /// Checks a history in a folder of its own, with these arguments. The part that was written.
     fn shrunk(history: &str, more: &[&str]) -> (Exit, Option<String>) {
@@ -192,8 +191,8 @@ mod tests {
         fs::write(&whole, history).unwrap();
         let paths = [whole.to_str().unwrap(), "--shrink", part.to_str().unwrap()];
         let arguments = ["splitbrain", "check"].iter().chain(&paths).chain(more);
-        let Command::Check(arguments) = Cli::parse_from(arguments).command else { panic!() };
-        (check(&arguments), fs::read_to_string(part).ok())
+        let arguments = arguments_of(arguments);
+        (command(&arguments), fs::read_to_string(part).ok())
     }
 
     fn event(process: u64, kind: &str, f: &str, value: &str) -> String {
@@ -247,7 +246,7 @@ mod tests {
             (path, &missing, "needs one history"),
         ] {
             let arguments = ["splitbrain", "check", whole, "--shrink", part];
-            let Command::Check(arguments) = Cli::parse_from(arguments).command else { panic!() };
+            let arguments = arguments_of(arguments);
             let refusal = unfit(Path::new(part), &arguments).expect(why);
             assert!(refusal.contains(why), "{refusal}");
         }

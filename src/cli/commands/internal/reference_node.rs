@@ -10,7 +10,6 @@ use splitbrain_targets::reference::{
 };
 
 use crate::cli::commands::harness_error;
-pub use crate::cli::compat::commands::hidden;
 
 pub fn serve(arguments: Arguments) -> Exit {
     run(serve_node(arguments))

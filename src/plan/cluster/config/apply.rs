@@ -202,7 +202,7 @@ impl Recipe {
     }
 
     /// Rejects options for a file that cannot take them.
-    pub(in crate::target) fn check_files(
+    pub(in crate::cluster) fn check_files(
         &self,
         reader: &Reader,
         nodes: &[(Name, Values)],

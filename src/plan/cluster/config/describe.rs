@@ -42,7 +42,7 @@ impl Recipe {
     }
 
     /// What the plan records. `nodes` has the placeholders of each node, and is empty for an existing cluster.
-    pub(in crate::target) fn resolve_config(
+    pub(in crate::cluster) fn resolve_config(
         &self,
         layer: &Layer,
         nodes: &[(Name, Values)],

@@ -304,7 +304,7 @@ impl Recipe {
     }
 }
 
-pub(in crate::target) fn fault_names(reader: &Reader, entry: &Entry) -> Vec<String> {
+pub(in crate::cluster) fn fault_names(reader: &Reader, entry: &Entry) -> Vec<String> {
     let names = texts(reader, &entry.value, "faults", "[power-cut]");
     for (name, bytes) in names.iter().filter(|it| splitbrain_faults::fault(&it.0).is_none()) {
         reader.refuse(bytes, format!("unknown fault `{name}`"), instead_of_fault(name));

@@ -55,7 +55,7 @@ const CONDITIONS: [Field; 3] = [
 
 impl Recipe {
     /// Fields replace inherited ones, but `upgrades` and `when` are appended. `file` is the top level.
-    pub(in crate::target) fn read_versions(
+    pub(in crate::cluster) fn read_versions(
         &mut self,
         reader: &Reader,
         file: &Fields,

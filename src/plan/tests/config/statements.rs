@@ -3,8 +3,9 @@
 use splitbrain_spec::RunSpec;
 
 use super::{node, plan, plan_with, text};
+use crate::format::Plan;
 use crate::tests::built_ins::registry;
-use crate::{Plan, load_faults, workload_yaml};
+use crate::{load_faults, workload_yaml};
 
 /// A target, a file, and parts of its plan. The plan lacks those that start with `!`.
 const CASES: &[(&str, &str, &[&str])] = &[

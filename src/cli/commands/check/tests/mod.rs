@@ -9,20 +9,26 @@ mod text_times;
 mod ties;
 mod values;
 
-use clap::Parser;
+use std::ffi::OsString;
+
 use serde_json::{Value as Json, json};
 
 use super::compact::PROPOSAL;
 use super::*;
+use crate::cli::{CommandArgs, Invocation, parse};
 
 const VALID: &str = "valid";
 const INVALID: &str = "invalid";
 const UNKNOWN: &str = "unknown";
 
-#[derive(Parser)]
-struct Line {
-    #[command(flatten)]
-    flags: CheckArgs,
+/// The arguments of a command line that starts with `splitbrain check`.
+pub(super) fn arguments_of(
+    line: impl IntoIterator<Item = impl Into<OsString> + Clone>,
+) -> CheckArgs {
+    let CommandArgs::Check(arguments) = parse::<Invocation>(line).unwrap().command else {
+        panic!()
+    };
+    arguments
 }
 
 /// The output of `check --json --model FLAGS`.
@@ -33,11 +39,10 @@ fn answer(history: &str, flags: &str) -> Json {
 fn try_answer(history: &str, flags: &str) -> Result<Json, String> {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, history).unwrap();
-    let line = ["check", file.path().to_str().unwrap(), "--model"];
-    let flags =
-        Line::try_parse_from(line.into_iter().chain(flags.split_whitespace())).unwrap().flags;
-    let request = Request { mapping: flags.mapping.load().unwrap(), ..Request::from(&flags.check) };
-    match compact::check(file.path(), request.model.unwrap().standalone(), &request, false) {
+    let line = ["splitbrain", "check", file.path().to_str().unwrap(), "--model"];
+    let flags = arguments_of(line.into_iter().chain(flags.split_whitespace()));
+    let request = Request { mapping: flags.mapping.load().unwrap(), ..Request::from(&flags) };
+    match compact::check(file.path(), request.checker().unwrap().standalone(), &request, false) {
         Ok(checked) => Ok(serde_json::to_value(checked.answer()).unwrap()),
         Err(refusal) => Err(refusal.to_string()),
     }

@@ -21,7 +21,7 @@ use splitbrain_support::clock::Clock;
 use splitbrain_support::error::HarnessFault;
 use splitbrain_support::progress::Progress;
 use splitbrain_support::pulse::Heart;
-use splitbrain_workload::{Keys, Objects, REGISTER, Transaction};
+use splitbrain_workload::{Keys, Objects, REGISTER_TYPE, Transaction};
 use tempfile::TempDir;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{sleep, sleep_until};
@@ -100,7 +100,7 @@ impl Scene {
         let backend = FakeBackend::new(clock, plan.target.nodes.all_names());
         let objects = || {
             let keys = Keys::new("k", 1, None, None);
-            Objects::new(&REGISTER, keys, &Transaction::default()).into()
+            Objects::of(&REGISTER_TYPE, keys, &Transaction::default())
         };
         let context = Arc::new(ClientContext {
             addresses: Default::default(),
@@ -114,7 +114,7 @@ impl Scene {
             clock,
             objects: objects(),
             warm_up_objects: objects(),
-            recorder: Recorder::create(&folder.history(), clock).unwrap().into(),
+            recorder: Recorder::create(&folder.history(), clock).unwrap(),
             tally: Default::default(),
             faults: mpsc::unbounded_channel().0,
             next_process: Default::default(),

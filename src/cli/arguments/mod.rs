@@ -1,12 +1,6 @@
-//! The released argument structs. The program's parser flattens them as they are, except
-//! [`CostArguments`] and [`DriverTestArguments`], whose target cannot be optional.
-//!
-//! Commands get their target from [`TargetArgs`](crate::cli::TargetArgs), and never read the fields
-//! `target`, `set` and `source` of these structs.
+//! The arguments of the commands.
 
 mod audit;
-mod check;
-mod cost;
 mod hunt;
 mod planning;
 mod up;
@@ -14,9 +8,7 @@ mod up;
 use std::path::PathBuf;
 
 pub use audit::AuditArguments;
-pub use check::CheckArguments;
 use clap::{Args, ValueEnum};
-pub use cost::CostArguments;
 pub use hunt::HuntArguments;
 pub use planning::Planning;
 use splitbrain_campaign::matrix::Part;
@@ -148,18 +140,6 @@ A target that cannot run on this host counts only if it was named, or with
 With `--only audit`, 1 means that an audit found an unexpected verdict or
 violation, and 2 that an audit is missing or incomplete.";
 
-#[derive(Debug, Args)]
-pub struct ReportArguments {
-    /// Run directory: results/WORKLOAD-TARGET/TIME, or `latest`
-    pub run: PathBuf,
-    /// Require this CAP verdict instead of the run's own, or add this limit (repeatable)
-    #[arg(long, value_name = "VERDICT|LIMIT")]
-    pub expect: Vec<String>,
-    /// Also estimate the yearly downtime caused by N such partitions
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
-    pub cuts_per_year: Option<u32>,
-}
-
 /// The arguments of `splitbrain compare`.
 #[derive(Debug, Args)]
 #[command(after_help = COMPARE_EXIT_CODES)]
@@ -180,16 +160,6 @@ Exit codes:
   0  the verdicts are the same, or both runs pass and need no verdict
   1  the verdicts differ, or only one run has another failure, such as a crash
   2  a run lacks a required verdict, ended early or had an unverified fault";
-
-#[derive(Debug, Args)]
-pub struct ListArguments {
-    /// What to list
-    #[arg(value_enum)]
-    pub what: Listing,
-    /// Print as JSON
-    #[arg(long)]
-    pub json: bool,
-}
 
 /// What can be listed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -224,18 +194,6 @@ pub struct DoctorArguments {
     /// `--compose`
     #[arg(long, short)]
     pub target: Option<String>,
-    /// Print as JSON
-    #[arg(long)]
-    pub json: bool,
-}
-
-#[derive(Debug, Args)]
-pub struct DriverTestArguments {
-    /// Built-in target or target file
-    pub target: String,
-    /// Choose a setting of the target (repeatable)
-    #[arg(long, value_name = "NAME=VALUE")]
-    pub set: Vec<String>,
     /// Print as JSON
     #[arg(long)]
     pub json: bool,

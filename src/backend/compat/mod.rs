@@ -1,4 +1,0 @@
-//! The released functions of [`crate`].
-
-pub mod access;
-pub mod attach;

@@ -1,4 +1,0 @@
-//! The released functions of [`crate`].
-
-pub mod demo;
-pub mod junit;
