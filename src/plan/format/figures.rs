@@ -105,7 +105,7 @@ mod tests {
         }
         for figure in &ALL[..15] {
             let name = figure.name;
-            assert_eq!(Figure { name: "own", ..figure }.internal().name, name);
+            assert_eq!(Figure { name: "own", ..*figure }.internal().name, name);
         }
     }
 }

@@ -75,7 +75,7 @@ impl TwoNodes {
     fn start(driver: &Counting, workload: WorkloadSpec) -> TwoNodes {
         let (directory, clock) = (tempfile::tempdir().unwrap(), Clock::start());
         let keys = || Keys::new("k", workload.keys, None, None);
-        let objects = || Objects::of(workload.data_type, keys(), &Default::default()).into();
+        let objects = || Objects::of(workload.data_type, keys(), &Default::default());
         let history = directory.path().join("history.jsonl");
         let shared = Arc::new(ClientContext {
             addresses: Default::default(),
