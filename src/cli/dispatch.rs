@@ -6,7 +6,8 @@ use splitbrain_support::exit::Exit;
 use splitbrain_support::output;
 use splitbrain_support::screen::{Detail, Screen, say};
 
-use super::{CommandArgs, Invocation, TargetsArgs, WithTarget, commands};
+use super::commands::internal;
+use super::{CommandArgs, Invocation, TargetsArgs, commands};
 
 impl Invocation {
     /// Runs the command. No thread may have been started, because `run` has yet to enter its sandbox.
@@ -31,80 +32,59 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
     match command {
         CommandArgs::Demo(arguments) => commands::demo::demo(&arguments),
         CommandArgs::Init(arguments) => commands::init::execute(&arguments),
-        CommandArgs::Run(WithTarget { target, arguments }) => {
-            if let Some(exit) = commands::suite::execute(&target, &arguments) {
+        CommandArgs::Run(arguments) => {
+            if let Some(exit) = commands::suite::execute(&arguments) {
                 return exit;
             }
             show_requests::set_enabled(arguments.requests.show_requests);
-            commands::run::execute(&target, &arguments.run, &arguments.options, verbose)
+            commands::run::execute(&arguments, verbose)
         }
-        CommandArgs::Audit(WithTarget { target, arguments }) => {
-            commands::audit::execute(&target, &arguments)
-        }
-        CommandArgs::Matrix(WithTarget { target, arguments }) => {
-            commands::matrix::execute(&target, &arguments)
-        }
+        CommandArgs::Audit(arguments) => commands::audit::execute(&arguments),
+        CommandArgs::Matrix(arguments) => commands::matrix::execute(&arguments),
         CommandArgs::Cost(arguments) => commands::cost::execute(&arguments, verbose),
         CommandArgs::Inject(arguments) => commands::control::inject(&arguments),
         CommandArgs::Revert(arguments) => commands::control::revert(&arguments),
         CommandArgs::Status(arguments) => commands::control::status(&arguments),
-        CommandArgs::Up(WithTarget { target, arguments }) => {
-            show_requests::set_enabled(arguments.options.requests.show_requests);
-            commands::up::execute(&target, &arguments.up, &arguments.options, verbose)
+        CommandArgs::Up(arguments) => {
+            show_requests::set_enabled(arguments.requests.show_requests);
+            commands::up::execute(&arguments, verbose)
         }
-        CommandArgs::Hunt(WithTarget { target, arguments }) => {
-            commands::hunt::execute(&target, &arguments.hunt, &arguments.options)
-        }
+        CommandArgs::Hunt(arguments) => commands::hunt::execute(&arguments),
         CommandArgs::Check(arguments) => commands::check::command(&arguments),
         CommandArgs::Report(arguments) => commands::report::execute(&arguments),
         CommandArgs::Bundle(arguments) => commands::bundle::execute(&arguments),
         CommandArgs::Prune(arguments) => commands::prune::execute(&arguments),
         CommandArgs::Compare(arguments) => commands::compare::compare(&arguments),
-        CommandArgs::Plan(WithTarget { target, arguments }) => {
-            let super::PlanArgs { plan, more, options, rules, commands } = &arguments;
-            let print = |plan: &super::PlanArguments| {
-                commands::plan::execute(&target, plan, options, *rules, *commands)
-            };
-            match more.is_suite(&plan.workload) {
-                true => {
-                    commands::suite::plan(&target, &arguments, print).err().unwrap_or(Exit::Valid)
-                }
-                false => print(plan),
-            }
-        }
+        CommandArgs::Plan(arguments) => commands::plan::execute(&arguments),
         CommandArgs::List(arguments) => commands::list::execute(&arguments),
         CommandArgs::Show(arguments) => commands::show::execute(&arguments),
         CommandArgs::AgentImage => commands::agent_image::execute(),
         CommandArgs::Schema { kind } => commands::schema::schema(kind),
-        CommandArgs::Targets { command: TargetsArgs::Install(install) } => {
-            commands::targets::execute(&install.target, &install.arguments)
+        CommandArgs::Targets { command: TargetsArgs::Install(arguments) } => {
+            commands::targets::execute(&arguments)
         }
-        CommandArgs::Doctor(WithTarget { target, arguments }) => {
-            commands::doctor::execute(&target, &arguments.cluster, arguments.doctor.json)
-        }
+        CommandArgs::Doctor(arguments) => commands::doctor::execute(&arguments),
         CommandArgs::DriverTest(arguments) => {
             show_requests::set_enabled(arguments.requests.show_requests);
             commands::driver_test::execute(&arguments)
         }
-        CommandArgs::Heal(WithTarget { target, .. }) => commands::heal::execute(&target),
+        CommandArgs::Heal(target) => commands::heal::execute(&target),
         CommandArgs::Shell(arguments) => commands::shell::shell(&arguments),
-        CommandArgs::ChildRun(arguments) => commands::internal::child_run::execute(&arguments),
-        CommandArgs::ReferenceNode(arguments) => commands::reference_node::serve(arguments),
-        CommandArgs::ReferenceMember(arguments) => commands::reference_node::change(&arguments),
-        CommandArgs::ReferenceAdmin(arguments) => commands::reference_node::admin(&arguments),
-        CommandArgs::Maelstrom(arguments) => commands::reference_node::serve_maelstrom(arguments),
-        CommandArgs::Disk { folder, behind } => commands::disk::serve(&folder, &behind),
-        CommandArgs::JudgeRound { run, number } => {
-            commands::internal::judge_round::execute(&run, number)
-        }
-        CommandArgs::Clock => commands::clock::clock(),
-        CommandArgs::TakeMemory { bytes } => commands::memory::take(bytes),
+        CommandArgs::ChildRun(arguments) => internal::child_run::execute(&arguments),
+        CommandArgs::ReferenceNode(arguments) => internal::reference_node::serve(arguments),
+        CommandArgs::ReferenceMember(arguments) => internal::reference_node::change(&arguments),
+        CommandArgs::ReferenceAdmin(arguments) => internal::reference_node::admin(&arguments),
+        CommandArgs::Maelstrom(arguments) => internal::reference_node::serve_maelstrom(arguments),
+        CommandArgs::Disk { folder, behind } => internal::disk::serve(&folder, &behind),
+        CommandArgs::JudgeRound { run, number } => internal::judge_round::execute(&run, number),
+        CommandArgs::Clock => internal::clock::clock(),
+        CommandArgs::TakeMemory { bytes } => internal::memory::take(bytes),
         CommandArgs::Unmark { ports } => commands::heal::unmark(&ports),
         CommandArgs::StartContainer { socket, id, started } => {
             commands::heal::start_container(&socket, &id, &started)
         }
         CommandArgs::Sweep { run } => commands::heal::sweep(&run),
-        CommandArgs::LinkAgent { check } => commands::internal::link_agent::link_agent(check),
+        CommandArgs::LinkAgent { check } => internal::link_agent::link_agent(check),
         CommandArgs::Supervise(arguments) => super::prepare::command::supervise(&arguments),
     }
 }

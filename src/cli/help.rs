@@ -25,8 +25,8 @@ const OTHERS: [&str; 4] = ["matrix", "cost", "schema", "agent-image"];
 /// These flags appear in the commands that reports print, or on one page of the manual.
 const RARE_FLAGS: [&str; 3] = ["for-hunt", "replace-verdict", "cuts-per-year"];
 
-/// Each heading with its flags. They are not set at the declarations, because released structs
-/// declare most of these flags.
+/// Each heading with its flags. They are not set at the declarations, because the shorter commands share
+/// these flags and list them without headings.
 const FLAG_HEADINGS: [(&str, &[&str]); 9] = [
     (
         "Target",

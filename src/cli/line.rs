@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, Parser, Subcommand};
 use splitbrain_plan::Kind;
 use splitbrain_support::screen::{COLUMNS, Screen};
 use splitbrain_targets::{maelstrom, reference};
@@ -17,10 +17,9 @@ use super::commands::prune::PruneArgs;
 use super::commands::report::ReportArgs;
 use super::commands::show::ShowArgs;
 use super::{
-    AuditArguments, CompareArguments, ControlArguments, CostArgs, DemoArguments, DoctorArgs,
-    DriverTestArgs, HealArguments, HuntArgs, InjectArguments, InstallArguments, MatrixArguments,
-    PlanArgs, RevertArguments, RunArgs, ShellArguments, SuperviseArguments, TargetUse, UpArgs,
-    WithTarget, help, tips,
+    AuditArgs, CompareArgs, ControlArgs, CostArgs, DemoArgs, DoctorArgs, DriverTestArgs, HuntArgs,
+    InjectArgs, InstallArgs, MatrixArgs, PlanArgs, RevertArgs, RunArgs, ShellArgs, SuperviseArgs,
+    TargetArgs, TargetUse, UpArgs, help, tips,
 };
 
 /// Fault injection testing for distributed databases
@@ -49,7 +48,7 @@ pub(crate) enum CommandArgs {
     ///
     /// Runs the built-in reference cluster in eight of its modes (all with `--all`), prints a table
     /// of their CAP verdicts and writes an HTML report.
-    Demo(DemoArguments),
+    Demo(DemoArgs),
     /// Write a target file and a workload to start from
     ///
     /// They are commented, linked to their JSON schemas, and run as they are with the example program
@@ -57,7 +56,7 @@ pub(crate) enum CommandArgs {
     Init(InitArgs),
     /// Check prerequisites on this host or an existing cluster and suggest fixes
     #[command(mut_args(|flag| TargetUse::Doctor.adapt(flag)))]
-    Doctor(WithTarget<DoctorArgs>),
+    Doctor(DoctorArgs),
     /// Manage the software that targets require
     Targets {
         #[command(subcommand)]
@@ -68,42 +67,43 @@ pub(crate) enum CommandArgs {
     /// Several workload files, or a directory of them, run as a suite with one outcome. To reproduce
     /// an earlier run, pass its directory instead of a workload.
     #[command(mut_args(help::with_heading))]
-    Run(WithTarget<RunArgs>),
+    Run(RunArgs),
     /// Validate a workload, and show what it does and when it passes
     #[command(mut_args(help::with_heading))]
-    Plan(WithTarget<PlanArgs>),
+    Plan(PlanArgs),
     /// Test a target with a battery of fault schedules
     ///
     /// Runs schedules with network, process, clock and disk faults and with operations such as a
     /// leadership transfer. They find stale reads and lost writes that clean partitions miss. Each
     /// is a built-in workload that also runs alone: `splitbrain run audit/NAME`.
     #[command(mut_args(help::with_heading))]
-    Audit(WithTarget<AuditArguments>),
+    Audit(AuditArgs),
     /// Search for a fault schedule that fails, then shrink it
     ///
     /// Results go to DIR/hunt: every run, and found.yaml, a workload that reproduces the failure.
     #[command(mut_args(help::with_heading))]
-    Hunt(WithTarget<HuntArgs>),
+    Hunt(HuntArgs),
     /// Verify that a target's driver reports operation outcomes correctly
     #[command(mut_args(|flag| TargetUse::DriverTest.adapt(flag)))]
     DriverTest(DriverTestArgs),
     /// Remove firewall rules and other state that a run left on an existing cluster
     #[command(mut_args(|flag| TargetUse::Heal.adapt(flag)))]
-    Heal(WithTarget<HealArguments>),
+    #[command(mut_arg("target", |flag| flag.help(HEAL_TARGET)))]
+    Heal(TargetArgs),
     /// Start a cluster and keep it up, to inject faults by hand
     ///
     /// Stays in the foreground with a light workload running. Use `inject`, `status`, `revert` and
     /// `shell` from another terminal. Ctrl-C heals all faults, checks the history, and writes the
     /// report and a workload that replays the faults.
-    Up(WithTarget<UpArgs>),
+    Up(UpArgs),
     /// Inject a fault into the cluster of `up`, or from a run's command
-    Inject(InjectArguments),
+    Inject(InjectArgs),
     /// Show the nodes, the leader and the faults of the cluster of `up`
-    Status(ControlArguments),
+    Status(ControlArgs),
     /// Heal one or all faults of the cluster of `up`
-    Revert(RevertArguments),
+    Revert(RevertArgs),
     /// Open a shell or run a command in a node's namespaces during a run
-    Shell(ShellArguments),
+    Shell(ShellArgs),
     /// List targets, workloads, faults, checkers, metrics, data types or earlier runs
     List(ListArgs),
     /// Print a built-in workload or target file
@@ -133,7 +133,7 @@ pub(crate) enum CommandArgs {
     /// Both runs are checked again, so that the same rules apply to them. Their directories are not
     /// modified. The summary has the changed settings, the loss, the downtime, the latency and the
     /// verdict, and `-v` has all rows. The page is written to results/compare.html.
-    Compare(CompareArguments),
+    Compare(CompareArgs),
     /// Remove old runs, audits and hunts from the results directory
     ///
     /// Lists them and asks for confirmation. Failures, unfinished runs and files that you added are
@@ -147,7 +147,7 @@ pub(crate) enum CommandArgs {
     /// of consistency. Rows that already have a verdict are skipped, so the command can be
     /// interrupted and resumed. A run without a verdict is retried twice.
     #[command(mut_args(|flag| TargetUse::Matrix.adapt(flag)))]
-    Matrix(WithTarget<MatrixArguments>),
+    Matrix(MatrixArgs),
     /// Measure the latency cost of consistency, in round trips per operation
     ///
     /// Adds delay between the nodes in steps while clients read and write at every node. No
@@ -199,7 +199,7 @@ pub(crate) enum CommandArgs {
     },
     /// Run the command of `run -- COMMAND`, and kill all its processes afterwards
     #[command(hide = true)]
-    Supervise(SuperviseArguments),
+    Supervise(SuperviseArgs),
 }
 
 #[derive(Debug, Subcommand)]
@@ -213,16 +213,20 @@ pub(crate) enum TargetsArgs {
     #[command(mut_arg("names", |names| {
         names.required(false).required_unless_present_any(["target", "source", "attach"])
     }))]
-    Install(WithTarget<InstallArguments>),
+    Install(InstallArgs),
 }
 
 /// Parses a command line. The error has a tip for common mistakes.
-pub(crate) fn parse<P: Parser>(
-    arguments: impl IntoIterator<Item = impl Into<OsString> + Clone>,
-) -> Result<P, clap::Error> {
+pub(crate) fn parse(
+    arguments: impl IntoIterator<Item = impl Into<OsString>>,
+) -> Result<Invocation, clap::Error> {
     let arguments: Vec<OsString> = arguments.into_iter().map(Into::into).collect();
-    P::try_parse_from(&arguments).map_err(|error| tips::improve(error, P::command(), &arguments))
+    Invocation::try_parse_from(&arguments)
+        .map_err(|error| tips::improve(error, Invocation::command(), &arguments))
 }
+
+const HEAL_TARGET: &str = "Target file of the cluster, or a target with `--attach` or `--compose` \
+                           [default: clean up after finished runs on this host]";
 
 const AFTER_HELP: &str = "\
 Examples:
@@ -256,7 +260,7 @@ mod tests {
 
     #[test]
     fn the_commands_of_built_in_recipes_are_parsed() {
-        let read = |line: &str| parse::<Invocation>(line.split(' ')).expect(line).command;
+        let read = |line: &str| parse(line.split(' ')).expect(line).command;
         let admin = read("splitbrain reference-admin --at 127.0.0.1:8000 transfer-leader n2");
         assert!(matches!(admin, CommandArgs::ReferenceAdmin(_)));
         let node = "splitbrain maelstrom node --index 1 --addresses 127.0.0.1 --first-id n1 \

@@ -21,16 +21,12 @@ use std::time::Duration;
 pub(crate) use arguments::*;
 use clap::CommandFactory;
 pub(crate) use line::{CommandArgs, Invocation, TargetsArgs, parse};
+pub(crate) use options::CommandOptions;
 pub use options::{CommandOptions, HuntOptions, RunOptions};
-pub(crate) use options::{
-    CostArgs, DoctorArgs, DriverTestArgs, HuntArgs, OverrideOptions, PlanArgs, RunArgs,
-    ToleranceOptions, UpArgs, UpOptions,
-};
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::{Screen, say};
 use splitbrain_support::{duration, output};
-pub use target::{ExistingCluster, TargetSource};
-pub(crate) use target::{Selection, TargetArgs, TargetUse, WithTarget};
+pub(crate) use target::{Selection, TargetArgs, TargetSource, TargetUse};
 
 /// Runs the `splitbrain` program with the arguments of this process, and returns its exit code.
 ///
@@ -42,7 +38,7 @@ pub fn main() -> Exit {
         Err(error) => return commands::refuse(error),
     };
     process_title::conceal(&original, &arguments);
-    match parse::<Invocation>(&arguments) {
+    match parse(&arguments) {
         Ok(invocation) => invocation.execute(),
         Err(error) => usage(&help::brief::shorten(error, &arguments)),
     }

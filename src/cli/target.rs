@@ -4,7 +4,7 @@ use std::mem::take;
 use std::path::{self, Path};
 
 use clap::builder::Resettable;
-use clap::{Arg, ArgMatches, Args, Command, FromArgMatches};
+use clap::{Arg, Args, Command};
 use splitbrain_spec::cluster::url::is_url;
 use splitbrain_spec::{PodSelection, TargetRef, TargetSource as Source, quoted};
 use splitbrain_targets::maelstrom;
@@ -14,7 +14,7 @@ pub(super) const PODS_NEED_CONFIRMATION: &str =
     "this command would add agents to the pods without a confirmation. Use `run` or `audit`";
 
 // Not a doc comment: clap would make it the description of the command.
-#[derive(Debug, Clone, Default, Args)]
+#[derive(Debug, Args)]
 pub(crate) struct TargetArgs {
     /// Built-in target (see `splitbrain list targets`) or target file. Append `@8.8.0`, `@latest` or
     /// `@./build` to select a version
@@ -28,7 +28,7 @@ pub(crate) struct TargetArgs {
 }
 
 #[derive(Debug, Clone, Default, Args)]
-pub struct TargetSource {
+pub(crate) struct TargetSource {
     #[command(flatten)]
     pub existing: ExistingCluster,
     /// Run this Maelstrom program as every node. Quote it together with its arguments
@@ -46,7 +46,7 @@ pub struct TargetSource {
 }
 
 #[derive(Debug, Clone, Default, Args)]
-pub struct ExistingCluster {
+pub(crate) struct ExistingCluster {
     /// Use an existing cluster on this host: a connection URL such as postgres://app@localhost/shop, or the
     /// client address of each node. A URL implies `--discover`, and so do addresses without `--target`
     #[arg(long, value_name = "URL|HOST:PORT,...", value_delimiter = ',', conflicts_with = "kube")]
@@ -54,7 +54,7 @@ pub struct ExistingCluster {
     /// Ask the cluster for its other members, so that `--attach` needs only one address. With `--kube`, select
     /// the database pods without their poolers, and propose their operator. `doctor` prints a target file
     #[arg(long)]
-    pub(crate) discover: bool,
+    pub discover: bool,
     /// Use this running Docker Compose project: its name, its file, or `.` for the one in this
     /// directory. Faults can name every service. With `--target`, the database nodes are the containers
     /// that listen on the driver's port, or those of PROJECT/SERVICE[:PORT],... A URL in `--attach` gives
@@ -62,7 +62,7 @@ pub struct ExistingCluster {
     #[arg(long, value_name = "PROJECT", group = "source")]
     pub compose: Option<String>,
     #[command(flatten)]
-    pub(crate) kube: PodSelection,
+    pub kube: PodSelection,
 }
 
 /// What a command does with its target. It decides which flags the command supports.
@@ -195,7 +195,11 @@ pub(crate) struct Selection {
 }
 
 impl TargetArgs {
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn new(target: &Option<String>, set: &[String], source: &TargetSource) -> TargetArgs {
+        TargetArgs { target: target.clone(), set: set.to_vec(), source: source.clone() }
+    }
+
+    pub fn is_empty(&self) -> bool {
         self.target.is_none()
             && self.set.is_empty()
             && self.source.given() == Source::Recipe
@@ -203,24 +207,24 @@ impl TargetArgs {
     }
 
     /// Whether `--discover` was given.
-    pub(crate) fn discovers(&self) -> bool {
+    pub fn discovers(&self) -> bool {
         self.source.existing.discover
     }
 
     /// Whether `--attach` has a URL, or comes without `--target`.
-    pub(crate) fn implies_discovery(&self) -> bool {
+    pub fn implies_discovery(&self) -> bool {
         let mut attach = self.source.existing.attach.iter();
         attach.any(|it| is_url(it) || self.target.is_none())
     }
 
     /// The target of a command that takes at most one. The error is a message for the user.
-    pub(crate) fn select(&self, usage: TargetUse) -> Result<Selection, String> {
+    pub fn select(&self, usage: TargetUse) -> Result<Selection, String> {
         let target = self.select_all(&[], usage)?.pop();
         Ok(Selection { target, set: self.set.clone() })
     }
 
     /// The targets of the `positional` arguments and of `--target`, each with its source.
-    pub(crate) fn select_all(
+    pub fn select_all(
         &self,
         positional: &[String],
         usage: TargetUse,
@@ -346,50 +350,9 @@ fn absolute(command: &str) -> String {
     }
 }
 
-/// The arguments of a command whose released struct declares some of the target flags itself.
-///
-/// The command keeps those declarations, with their help texts, and gains the other flags. The values
-/// of all of them are parsed into `target`.
-#[derive(Debug)]
-pub(crate) struct WithTarget<A> {
-    pub target: TargetArgs,
-    pub arguments: A,
-}
-
-impl<A: FromArgMatches> FromArgMatches for WithTarget<A> {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        let target = TargetArgs::from_arg_matches(matches)?;
-        Ok(WithTarget { target, arguments: A::from_arg_matches(matches)? })
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        *self = Self::from_arg_matches(matches)?;
-        Ok(())
-    }
-}
-
-impl<A: Args> Args for WithTarget<A> {
-    fn augment_args(command: Command) -> Command {
-        add_missing_flags(A::augment_args(command))
-    }
-
-    fn augment_args_for_update(command: Command) -> Command {
-        Self::augment_args(command)
-    }
-}
-
-fn add_missing_flags(mut command: Command) -> Command {
-    for flag in TargetArgs::augment_args(Command::new("")).get_arguments() {
-        if command.get_arguments().all(|own| own.get_id() != flag.get_id()) {
-            command = command.arg(flag.clone().display_order(Resettable::Reset));
-        }
-    }
-    command
-}
-
 #[cfg(test)]
 mod tests {
-    use crate::cli::{Invocation, parse};
+    use crate::cli::parse;
 
     #[test]
     fn files_in_the_command_of_a_node_become_absolute() {
@@ -402,9 +365,7 @@ mod tests {
     #[test]
     fn an_existing_cluster_has_one_flag() {
         for command in ["run register", "plan register", "audit", "hunt", "up", "doctor", "heal"] {
-            let read = |flags: &str| {
-                parse::<Invocation>(format!("splitbrain {command} {flags}").split(' '))
-            };
+            let read = |flags: &str| parse(format!("splitbrain {command} {flags}").split(' '));
             for flags in [
                 "-t etcd --attach a:1,b:2 --attach c:3",
                 "-t etcd --compose kv",

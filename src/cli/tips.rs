@@ -108,11 +108,11 @@ fn for_argument(word: &str, command: &Command) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use crate::cli::{Invocation, parse};
+    use crate::cli::parse;
 
     fn error(line: &str) -> String {
         let words = ["splitbrain"].into_iter().chain(line.split(' '));
-        parse::<Invocation>(words).expect_err(line).to_string()
+        parse(words).expect_err(line).to_string()
     }
 
     #[test]

@@ -14,11 +14,11 @@ matrix:
   - { set: { mode: primary-async }, expect: mixed, workload: demo, alone: true }
 ";
 
-/// `splitbrain matrix store.yaml --only cuts --results RESULTS ...` in that folder.
+/// `splitbrain matrix store.yaml --only partitions --results RESULTS ...` in that folder.
 fn matrix(folder: &Path, results: &str, more: &[&str]) -> Output {
     let target = folder.join("store.yaml");
     let mut command = splitbrain();
-    command.arg("matrix").arg(target).args(["--only", "cuts"]);
+    command.arg("matrix").arg(target).args(["--only", "partitions"]);
     command.arg("--results").arg(folder.join(results)).args(more);
     command.output().expect("the binary can be run")
 }

@@ -181,7 +181,7 @@ fn every_row_is_as_expected(targets: &[&str]) {
     let results = tempfile::tempdir().unwrap();
     let unpacked = libraries_in_tmp();
     let (rows, exit, story) =
-        measure(results.path(), &[&targets[..], &["--only", "cuts"][..]].concat());
+        measure(results.path(), &[&targets[..], &["--only", "partitions"][..]].concat());
     assert!(rows >= targets.len(), "{story}");
     assert_eq!(exit, Some(0), "{story}");
     assert!(story.contains(&format!("\n{rows} of {rows} rows as expected.")), "{story}");

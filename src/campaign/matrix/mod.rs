@@ -50,7 +50,7 @@ pub use uncut::{Uncut, UncutRun};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Part {
     /// Behaviour during partitions
-    #[value(name = "partitions", alias = "cuts")]
+    #[value(name = "partitions")]
     Cuts,
     /// Latency cost of consistency, without partitions
     Cost,

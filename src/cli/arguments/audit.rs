@@ -7,12 +7,12 @@ use clap::builder::PossibleValuesParser;
 use splitbrain_campaign::audit::FaultClass;
 use splitbrain_targets::maelstrom;
 
-use crate::cli::{CommandOptions, OverrideOptions, TargetSource, ToleranceOptions};
+use crate::cli::options::{CommandOptions, OverrideOptions, ToleranceOptions};
+use crate::cli::{TargetArgs, TargetSource};
 
-/// The arguments of `splitbrain audit`.
 #[derive(Debug, Args)]
 #[command(after_help = EXIT_CODES)]
-pub struct AuditArguments {
+pub(crate) struct AuditArgs {
     /// With `--node`, the Maelstrom workload whose clients and checks to use, such as broadcast
     #[arg(requires = "node", value_parser = workload_names(), hide_possible_values = true)]
     pub workload: Option<String>,
@@ -34,9 +34,9 @@ pub struct AuditArguments {
     #[arg(long, value_name = "VERDICT|LIMIT")]
     pub expect: Vec<String>,
     #[command(flatten)]
-    pub(crate) tolerance: ToleranceOptions,
+    pub tolerance: ToleranceOptions,
     #[command(flatten)]
-    pub(crate) overrides: OverrideOptions,
+    pub overrides: OverrideOptions,
     /// Seed for all random choices [default: random]
     #[arg(long)]
     pub seed: Option<u64>,
@@ -55,6 +55,12 @@ pub struct AuditArguments {
     pub json: bool,
     #[command(flatten)]
     pub command: CommandOptions,
+}
+
+impl AuditArgs {
+    pub fn target(&self) -> TargetArgs {
+        TargetArgs::new(&self.target, &self.set, &self.source)
+    }
 }
 
 fn workload_names() -> PossibleValuesParser {

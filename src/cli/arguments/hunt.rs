@@ -4,15 +4,16 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use splitbrain_campaign::hunt::{MOST_PARTS, Part};
+use clap::builder::PossibleValuesParser;
+use splitbrain_campaign::hunt::{MOST_PARTS, Part, families};
 
 use super::Planning;
-use crate::cli::duration;
+use crate::cli::options::{CommandOptions, OverrideOptions, ToleranceOptions};
+use crate::cli::{TargetArgs, TargetSource, duration};
 
-/// The arguments of `splitbrain hunt`.
 #[derive(Debug, Args)]
 #[command(after_help = EXIT_CODES)]
-pub struct HuntArguments {
+pub(crate) struct HuntArgs {
     /// A data type such as `lock`, or a workload file. Each seed draws faults, settings and load,
     /// unless the workload has its own `phases`. With COMMAND, the default has no clients
     #[arg(default_value = "hunt")]
@@ -52,6 +53,49 @@ pub struct HuntArguments {
     /// settings and part decides the exit code; earlier findings are listed
     #[arg(long, value_name = "DIR", num_args = 1..)]
     pub collect: Vec<PathBuf>,
+    #[command(flatten)]
+    pub overrides: OverrideOptions,
+    /// Do not report what this CAP verdict implies, such as the stale reads of AP, or add this limit
+    /// (repeatable)
+    #[arg(long, value_name = "VERDICT|LIMIT")]
+    pub expect: Vec<String>,
+    #[command(flatten)]
+    pub tolerance: ToleranceOptions,
+    /// Search for the whole time instead of stopping at the first finding, and group the failures
+    /// by symptom and trigger
+    #[arg(long)]
+    pub keep_going: bool,
+    /// Keep each failing schedule as it is
+    #[arg(long)]
+    pub no_shrink: bool,
+    /// Number of clusters to run in parallel [default: as many as fit into the spare CPU and memory;
+    /// 1 for an existing cluster, with COMMAND or with the workload's `expect` or a limit]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    pub at_once: Option<u16>,
+    /// Do not draw these faults (repeatable)
+    #[arg(
+        long,
+        value_name = "FAULT",
+        value_delimiter = ',',
+        value_parser = PossibleValuesParser::new(families(true).map(|family| family.name))
+    )]
+    pub exclude: Vec<String>,
+    /// Print hunt.json instead of the summary
+    #[arg(long, conflicts_with_all = ["collect", "plan"])]
+    pub json: bool,
+    /// Skip the confirmation on an existing cluster
+    #[arg(long)]
+    pub yes: bool,
+    #[command(flatten)]
+    pub command: CommandOptions,
+    #[command(flatten)]
+    pub source: TargetSource,
+}
+
+impl HuntArgs {
+    pub fn target(&self) -> TargetArgs {
+        TargetArgs::new(&self.target, &self.set, &self.source)
+    }
 }
 
 const EXIT_CODES: &str = "\

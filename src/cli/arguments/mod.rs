@@ -1,75 +1,29 @@
-//! The arguments of the commands.
+//! The arguments of the commands, with one struct for each. The order of the fields is that of `--help`.
+//!
+//! A command that describes `--target` in its own words declares the flag itself, and has a method `target`.
 
 mod audit;
 mod hunt;
 mod planning;
+mod run;
 mod up;
 
 use std::path::PathBuf;
 
-pub use audit::AuditArguments;
-use clap::{Args, ValueEnum};
-pub use hunt::HuntArguments;
-pub use planning::Planning;
+pub(crate) use audit::AuditArgs;
+use clap::Args;
+pub(crate) use hunt::HuntArgs;
+pub(crate) use planning::Planning;
+pub(crate) use run::{PlanArgs, RunArgs, RunOptions, WorkloadOptions};
 use splitbrain_campaign::matrix::Part;
-pub use up::{ControlArguments, InjectArguments, RevertArguments, UpArguments};
+use splitbrain_spec::FailoverFlags;
+pub(crate) use up::{ControlArgs, InjectArgs, RevertArgs, UpArgs};
 
-/// The arguments that `plan` and `run` share.
-#[derive(Debug, Clone, Args)]
-pub struct PlanArguments {
-    /// Built-in workload (see `splitbrain list workloads`), workload file, or the directory of a
-    /// recorded run to reproduce
-    pub workload: String,
-    /// Built-in target (see `splitbrain list targets`) or target file. `NAME@VERSION` selects a
-    /// version [default: the workload's `target`]
-    #[arg(long, short)]
-    pub target: Option<String>,
-    /// Choose a setting of the target (repeatable)
-    #[arg(long, value_name = "NAME=VALUE")]
-    pub set: Vec<String>,
-    /// Run the workload's control: the target or settings with which it should pass
-    #[arg(long)]
-    pub control: bool,
-    /// Replace the workload's faults, for example with 'kill: leader' (see `splitbrain list
-    /// faults`). If repeated, the faults are injected together. `none` removes them
-    #[arg(long, value_name = "FAULT")]
-    pub fault: Vec<String>,
-    /// Seed for all random choices, to reproduce a schedule [default: random]
-    #[arg(long)]
-    pub seed: Option<u64>,
-    /// Scale the phases to this total duration, not counting `settle`
-    #[arg(long, value_name = "DURATION")]
-    pub time: Option<String>,
-    /// Fail unless the run has this CAP verdict, such as CP, or meets this limit, such as
-    /// 'writes-back<2s' (see `splitbrain list metrics`). If repeated, any verdict may match and all
-    /// limits must hold
-    #[arg(long, value_name = "VERDICT|LIMIT")]
-    pub expect: Vec<String>,
-}
+use super::options::RequestsOption;
+use super::{TargetArgs, TargetSource};
 
 #[derive(Debug, Args)]
-pub struct RunArguments {
-    #[command(flatten)]
-    pub plan: PlanArguments,
-    /// Directory for the results
-    #[arg(long, default_value = "results", value_name = "DIR")]
-    pub results: PathBuf,
-    /// Skip the confirmation for an existing cluster
-    #[arg(long)]
-    pub yes: bool,
-    /// Also estimate the yearly downtime caused by N such partitions
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
-    pub cuts_per_year: Option<u32>,
-    /// Print the result as JSON
-    #[arg(long)]
-    pub json: bool,
-    /// Print progress as JSON lines on standard error, and no summary
-    #[arg(long, hide = true)]
-    pub progress_json: bool,
-}
-
-#[derive(Debug, Args)]
-pub struct DemoArguments {
+pub(crate) struct DemoArgs {
     /// Directory for the results
     #[arg(long, default_value = "results", value_name = "DIR")]
     pub results: PathBuf,
@@ -90,10 +44,9 @@ pub struct DemoArguments {
     pub json: bool,
 }
 
-/// The arguments of `splitbrain matrix`.
 #[derive(Debug, Args)]
 #[command(after_help = MATRIX_EXIT_CODES)]
-pub struct MatrixArguments {
+pub(crate) struct MatrixArgs {
     /// Built-in targets or target files [default: all built-in targets with a `matrix`]
     #[arg(value_name = "TARGET")]
     pub targets: Vec<String>,
@@ -126,6 +79,8 @@ pub struct MatrixArguments {
     /// Print the results as JSON
     #[arg(long)]
     pub json: bool,
+    #[command(flatten)]
+    pub target: TargetArgs,
 }
 
 const MATRIX_EXIT_CODES: &str = "\
@@ -140,10 +95,9 @@ A target that cannot run on this host counts only if it was named, or with
 With `--only audit`, 1 means that an audit found an unexpected verdict or
 violation, and 2 that an audit is missing or incomplete.";
 
-/// The arguments of `splitbrain compare`.
 #[derive(Debug, Args)]
 #[command(after_help = COMPARE_EXIT_CODES)]
-pub struct CompareArguments {
+pub(crate) struct CompareArgs {
     /// Run directory: results/WORKLOAD-TARGET/TIME, or `latest`
     #[arg(value_name = "RUN1")]
     pub first: PathBuf,
@@ -161,35 +115,20 @@ Exit codes:
   1  the verdicts differ, or only one run has another failure, such as a crash
   2  a run lacks a required verdict, ended early or had an unverified fault";
 
-/// What can be listed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum Listing {
-    /// Databases that can be tested
-    Targets,
-    /// Built-in workloads, including those that reproduce published bugs
-    Workloads,
-    /// Faults that can be injected: partitions, crashes, pauses and more
-    Faults,
-    /// Checks for runs, and consistency models for recorded histories
-    Checkers,
-    /// Metrics that `--expect` can limit, such as latency percentiles
-    Figures,
-    /// Data types that a workload can use
-    Types,
-}
-
 #[derive(Debug, Args)]
-pub struct InstallArguments {
+pub(crate) struct InstallArgs {
     /// Built-in targets (see `splitbrain list targets`) or target files
     #[arg(required = true, value_name = "NAME")]
     pub names: Vec<String>,
     /// Print the steps without running them
     #[arg(long)]
     pub dry_run: bool,
+    #[command(flatten)]
+    pub target: TargetArgs,
 }
 
 #[derive(Debug, Args)]
-pub struct DoctorArguments {
+pub(crate) struct DoctorArgs {
     /// Check the existing cluster of this target file, or of this target with `--attach` or
     /// `--compose`
     #[arg(long, short)]
@@ -197,18 +136,64 @@ pub struct DoctorArguments {
     /// Print as JSON
     #[arg(long)]
     pub json: bool,
+    #[command(flatten)]
+    pub cluster: FailoverFlags,
+    /// Choose a setting of the target (repeatable)
+    #[arg(long, value_name = "NAME=VALUE")]
+    pub set: Vec<String>,
+    #[command(flatten)]
+    pub source: TargetSource,
+}
+
+impl DoctorArgs {
+    pub fn target(&self) -> TargetArgs {
+        TargetArgs::new(&self.target, &self.set, &self.source)
+    }
 }
 
 #[derive(Debug, Args)]
-pub struct HealArguments {
-    /// Target file of the cluster, or a target with `--attach` or `--compose` [default: clean up
-    /// after finished runs on this host]
-    #[arg(long, short)]
-    pub target: Option<String>,
+pub(crate) struct DriverTestArgs {
+    /// Built-in target or target file
+    #[arg(value_name = "TARGET", conflicts_with = "target")]
+    #[arg(required_unless_present_any = ["target", "source", "attach"])]
+    pub name: Option<String>,
+    #[command(flatten)]
+    pub target: TargetArgs,
+    /// Print as JSON
+    #[arg(long)]
+    pub json: bool,
+    #[command(flatten)]
+    pub requests: RequestsOption,
 }
 
 #[derive(Debug, Args)]
-pub struct ShellArguments {
+#[command(after_help = COST_EXIT_CODES)]
+pub(crate) struct CostArgs {
+    #[command(flatten)]
+    pub target: TargetArgs,
+    /// Measure client latency percentiles with the nodes in these regions instead, for example
+    /// frankfurt,virginia,tokyo
+    #[arg(long, value_name = "REGION,REGION", value_delimiter = ',')]
+    pub regions: Vec<String>,
+    /// Seed for all random choices [default: random]
+    #[arg(long)]
+    pub seed: Option<u64>,
+    /// Directory for the results
+    #[arg(long, default_value = "results", value_name = "DIR")]
+    pub results: PathBuf,
+    /// Print the result as JSON
+    #[arg(long)]
+    pub json: bool,
+}
+
+const COST_EXIT_CODES: &str = "\
+Exit codes:
+  0  the cost was measured
+  1  the run failed, for example because a node crashed
+  2  the cost could not be determined";
+
+#[derive(Debug, Args)]
+pub(crate) struct ShellArgs {
     /// Node name, such as n1
     pub node: String,
     /// Run directory [default: the newest active run under results]
@@ -220,7 +205,7 @@ pub struct ShellArguments {
 }
 
 #[derive(Debug, Args)]
-pub struct SuperviseArguments {
+pub(crate) struct SuperviseArgs {
     /// The process is in the sandbox
     #[arg(long)]
     pub sandbox: bool,

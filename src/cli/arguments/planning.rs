@@ -4,7 +4,7 @@ use clap::Args;
 use splitbrain_campaign::job_files::Scheduler;
 
 #[derive(Debug, Args)]
-pub struct Planning {
+pub(crate) struct Planning {
     /// Run nothing and print a command for each pending run. With `--plan=SCHEDULER`, print a job
     /// file that runs them on many machines
     #[arg(

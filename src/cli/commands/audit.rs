@@ -26,15 +26,16 @@ use crate::cli::prepare::loading::{
     host_rejection, missing_programs, programs_present, with_registry,
 };
 use crate::cli::prepare::{command, consent, discover, loading};
-use crate::cli::{AuditArguments, Selection, TargetArgs, TargetUse};
+use crate::cli::{AuditArgs, Selection, TargetUse};
 
-pub(crate) fn execute(target: &TargetArgs, arguments: &AuditArguments) -> Exit {
-    let request = base_request(target, arguments);
+pub(crate) fn execute(arguments: &AuditArgs) -> Exit {
+    let request = base_request(arguments);
     request.and_then(|request| audited(&request, arguments)).unwrap_or_else(|exit| exit)
 }
 
 /// The target and the settings that all schedules share.
-fn base_request(target: &TargetArgs, arguments: &AuditArguments) -> Result<RunRequest, Exit> {
+fn base_request(arguments: &AuditArgs) -> Result<RunRequest, Exit> {
+    let target = &arguments.target();
     discover::require_consent(target, arguments.yes)?;
     let Selection { target, set } = discover::select(target, TargetUse::Run)?;
     let workload = arguments.workload.as_deref().map(workload_setting);
@@ -46,7 +47,7 @@ fn base_request(target: &TargetArgs, arguments: &AuditArguments) -> Result<RunRe
     Ok(request)
 }
 
-fn audited(base: &RunRequest, arguments: &AuditArguments) -> Result<Exit, Exit> {
+fn audited(base: &RunRequest, arguments: &AuditArgs) -> Result<Exit, Exit> {
     let target = loading::target(&base.target, &base.set)?;
     loading::require_one_version(&target)?;
     if target.is_maelstrom() && !names_workload(&base.set) {
@@ -136,7 +137,7 @@ fn plans(
     planner: &Planner,
     base: &RunRequest,
     target: &TargetSpec,
-    arguments: &AuditArguments,
+    arguments: &AuditArgs,
     seed: u64,
 ) -> Result<Vec<Planned>, Exit> {
     let is_selected =
@@ -263,7 +264,7 @@ fn combined(schedules: &[Planned]) -> Result<RunSpec, Exit> {
 }
 
 /// The arguments that repeat the audit.
-fn words(base: &RunRequest, arguments: &AuditArguments, seed: u64) -> Vec<String> {
+fn words(base: &RunRequest, arguments: &AuditArgs, seed: u64) -> Vec<String> {
     let mut words = vec!["audit".to_string()];
     words.extend(base.target.words());
     let mut option = |name: &str, value: &str| words.extend([name.into(), value.into()]);
@@ -285,7 +286,7 @@ mod tests {
     use splitbrain_spec::Topology;
 
     use super::*;
-    use crate::cli::{CommandArgs, Invocation, parse};
+    use crate::cli::{CommandArgs, parse};
 
     fn planner() -> Planner {
         Planner::new(loading::registry(), None)
@@ -296,16 +297,10 @@ mod tests {
     }
 
     fn try_to_plan(options: &str) -> Result<Vec<Planned>, Exit> {
-        let line: Invocation = parse(format!("splitbrain audit {options}").split(' ')).unwrap();
+        let line = parse(format!("splitbrain audit {options}").split(' ')).unwrap();
         let CommandArgs::Audit(audit) = line.command else { panic!("{options}") };
-        let base = base_request(&audit.target, &audit.arguments).unwrap();
-        plans(
-            &planner(),
-            &base,
-            &loading::target(&base.target, &base.set).unwrap(),
-            &audit.arguments,
-            1,
-        )
+        let base = base_request(&audit).unwrap();
+        plans(&planner(), &base, &loading::target(&base.target, &base.set).unwrap(), &audit, 1)
     }
 
     fn unsupported(options: &str) -> Vec<(&'static str, String)> {

@@ -20,19 +20,19 @@ use splitbrain_support::text;
 
 use super::report::unjudged;
 use super::{harness_error, refuse};
-use crate::cli::CompareArguments;
+use crate::cli::CompareArgs;
 
 type Pair<'a> = [&'a (RunData, Summary); 2];
 
 /// The name of the page, in the results directory.
 const PAGE: &str = "compare.html";
 
-pub fn compare(arguments: &CompareArguments) -> Exit {
+pub(crate) fn compare(arguments: &CompareArgs) -> Exit {
     compare_in(arguments, Path::new("results"))
 }
 
 /// `results` is the directory in which `latest` is looked up, and which gets the page.
-pub(crate) fn compare_in(arguments: &CompareArguments, results: &Path) -> Exit {
+pub(crate) fn compare_in(arguments: &CompareArgs, results: &Path) -> Exit {
     let runs = [&arguments.first, &arguments.second].map(|it| judged(it, results, arguments.json));
     let exit = match runs {
         [Ok(first), Ok(second)] => compare_workloads([&first, &second], results, arguments.json),

@@ -15,21 +15,21 @@ use splitbrain_support::text;
 use super::shell::run_directories;
 use super::{harness_error, refuse};
 use crate::cli::messages::rendered_errors;
-use crate::cli::{ControlArguments, InjectArguments, RevertArguments};
+use crate::cli::{ControlArgs, InjectArgs, RevertArgs};
 
-pub fn inject(arguments: &InjectArguments) -> Exit {
+pub fn inject(arguments: &InjectArgs) -> Exit {
     send(&arguments.control, &Request::Inject { fault: arguments.fault.clone() })
 }
 
-pub fn revert(arguments: &RevertArguments) -> Exit {
+pub fn revert(arguments: &RevertArgs) -> Exit {
     send(&arguments.control, &Request::Revert { id: arguments.id, wait: arguments.wait })
 }
 
-pub fn status(arguments: &ControlArguments) -> Exit {
+pub fn status(arguments: &ControlArgs) -> Exit {
     send(arguments, &Request::Status)
 }
 
-fn send(arguments: &ControlArguments, request: &Request) -> Exit {
+fn send(arguments: &ControlArgs, request: &Request) -> Exit {
     let stream = match (&arguments.run, std::env::var(SOCKET_VARIABLE)) {
         (None, Ok(socket)) => connect_to_own_run(&socket),
         (root, _) => connect(root.as_deref().unwrap_or(Path::new("results"))),

@@ -22,7 +22,7 @@ use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::{Screen, say};
 
 use super::{harness_error, now, refuse, unwritable};
-use crate::cli::DemoArguments;
+use crate::cli::DemoArgs;
 use crate::cli::prepare::loading::with_registry;
 
 const PAGE: &str = "demo.html";
@@ -151,7 +151,7 @@ const MODES: &[Mode] = &[
     },
 ];
 
-pub fn demo(arguments: &DemoArguments) -> Exit {
+pub fn demo(arguments: &DemoArgs) -> Exit {
     let modes = match chosen(&arguments.mode, arguments.all) {
         Ok(modes) => modes,
         Err(what) => return refuse(what),

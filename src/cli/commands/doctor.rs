@@ -13,11 +13,12 @@ use splitbrain_support::screen::Screen;
 use super::{harness_error, refuse, runtime};
 use crate::cli::prepare::loading::existing_cluster;
 use crate::cli::prepare::{discover, loading};
-use crate::cli::{Selection, TargetArgs, TargetUse};
+use crate::cli::{DoctorArgs, Selection, TargetArgs, TargetUse};
 
 const MEMBERS: &str = "members";
 
-pub(crate) fn execute(target: &TargetArgs, stated: &FailoverFlags, json: bool) -> Exit {
+pub(crate) fn execute(arguments: &DoctorArgs) -> Exit {
+    let (target, stated, json) = (&arguments.target(), &arguments.cluster, arguments.json);
     let examined = match target.discovers() {
         true => discovered(target, stated),
         false => as_listed(target, stated).map(|checks| (checks, None)),

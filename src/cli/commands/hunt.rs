@@ -33,34 +33,27 @@ use crate::cli::prepare::loading::{
     programs_present, registry, require_one_version, with_registry,
 };
 use crate::cli::prepare::{command, consent, discover};
-use crate::cli::{HuntArguments, HuntOptions, Selection, TargetArgs, TargetUse};
+use crate::cli::{HuntArgs, Selection, TargetUse};
 
-pub(crate) fn execute(
-    target: &TargetArgs,
-    arguments: &HuntArguments,
-    options: &HuntOptions,
-) -> Exit {
+pub(crate) fn execute(arguments: &HuntArgs) -> Exit {
     if let Some(folder) = arguments.collect.iter().find(|folder| !folder.is_dir()) {
         return refuse(format!("--collect: no such directory: {}", folder.display()));
     }
     if !arguments.collect.is_empty() {
-        if !target.is_empty() {
+        if !arguments.target().is_empty() {
             inform("`--collect` merges all hunts and ignores the target flags");
         }
         return collected::print(&arguments.collect);
     }
-    hunted(target, arguments, options).unwrap_or_else(|exit| exit)
+    hunted(arguments).unwrap_or_else(|exit| exit)
 }
 
-fn hunted(
-    target: &TargetArgs,
-    arguments: &HuntArguments,
-    options: &HuntOptions,
-) -> Result<Exit, Exit> {
-    discover::require_consent(target, options.yes)?;
+fn hunted(arguments: &HuntArgs) -> Result<Exit, Exit> {
+    let target = &arguments.target();
+    discover::require_consent(target, arguments.yes)?;
     let Selection { target, set } = discover::select(target, TargetUse::Run)?;
     let mut given = RunRequest { target: target.unwrap_or_default(), set, ..RunRequest::default() };
-    options.overrides.apply(&mut given);
+    arguments.overrides.apply(&mut given);
     let is_planned = arguments.planning.plan.is_some();
     let part = arguments.part.unwrap_or(Part::WHOLE);
     let mut asked = Asked {
@@ -70,15 +63,15 @@ fn hunted(
         length: arguments.length,
         seed: arguments.seed.unwrap_or_else(|| rand::random::<u32>().into()),
         parts: if is_planned { arguments.parts } else { part.of },
-        exclude: options.exclude.clone(),
-        keep_going: options.keep_going,
-        no_shrink: options.no_shrink,
-        at_once: options.at_once,
-        command: options.command.given(),
+        exclude: arguments.exclude.clone(),
+        keep_going: arguments.keep_going,
+        no_shrink: arguments.no_shrink,
+        at_once: arguments.at_once,
+        command: arguments.command.given(),
         overrides: given.overrides,
-        expect: options.expect.clone(),
-        diverges: options.tolerance.flags().diverges,
-        loses: options.tolerance.flags().loses,
+        expect: arguments.expect.clone(),
+        diverges: arguments.tolerance.flags().diverges,
+        loses: arguments.tolerance.flags().loses,
         project: None,
     };
     let planner = &Planner::new(registry(), asked.command.clone());
@@ -123,7 +116,7 @@ fn hunted(
         if let Some(why) = explorer.is_none().then(|| host(&plan)).flatten() {
             return Err(refuse(why));
         }
-        consent::ask(&mut plan, faults, options.yes)?;
+        consent::ask(&mut plan, faults, arguments.yes)?;
         attach::preflight(&plan).map_err(refuse)?;
     }
     let mut clusters = Clusters::of(planner, input.plan(), explorer.is_some());
@@ -157,7 +150,7 @@ fn hunted(
         measured: Measurements::new(&plan.target),
         coverage,
         restarts_after_crash: asked.keep_going && has_kills && !plan.target.is_attached(),
-        json: options.json,
+        json: arguments.json,
     };
     search.run().map_err(unwritten)
 }

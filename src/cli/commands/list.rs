@@ -7,7 +7,6 @@ mod workloads;
 
 use std::path::PathBuf;
 
-use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 use splitbrain_checkers::registry;
@@ -16,14 +15,13 @@ use splitbrain_faults::kinds::partition::PARTITION;
 use splitbrain_faults::{Fault, KINDS};
 use splitbrain_install::is_present;
 use splitbrain_plan::{AUDIT_PREFIX, CUTS, WORKLOADS, for_any_target, is_listed};
-use splitbrain_spec::described_checks;
+use splitbrain_spec::CHECKS;
 use splitbrain_spec::workload::expect::{ALIASES, FIGURES, Figure, Takes};
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::{Detail, Screen, wrap, wrap_beside};
 use splitbrain_workload::TYPES;
 
 use super::{harness_error, refuse};
-use crate::cli::Listing;
 use crate::cli::prepare::loading;
 
 #[derive(Debug, Args)]
@@ -42,36 +40,23 @@ pub(crate) struct ListArgs {
     pub results: PathBuf,
 }
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, ValueEnum)]
 pub(crate) enum Topic {
-    BuiltIn(Listing),
+    /// Databases that can be tested
+    Targets,
+    /// Built-in workloads, including those that reproduce published bugs
+    Workloads,
+    /// Faults that can be injected: partitions, crashes, pauses and more
+    Faults,
+    /// Checks for runs, and consistency models for recorded histories
+    Checkers,
+    /// Metrics that `--expect` can limit, such as latency percentiles (alias: figures)
+    #[value(alias = "figures")]
+    Metrics,
+    /// Data types that a workload can use
+    Types,
+    /// Earlier runs, audits and hunts with their outcomes; also writes index.html
     Runs,
-}
-
-impl ValueEnum for Topic {
-    fn value_variants<'a>() -> &'a [Topic] {
-        &[
-            Topic::BuiltIn(Listing::Targets),
-            Topic::BuiltIn(Listing::Workloads),
-            Topic::BuiltIn(Listing::Faults),
-            Topic::BuiltIn(Listing::Checkers),
-            Topic::BuiltIn(Listing::Figures),
-            Topic::BuiltIn(Listing::Types),
-            Topic::Runs,
-        ]
-    }
-
-    fn to_possible_value(&self) -> Option<PossibleValue> {
-        let about = "Earlier runs, audits and hunts with their outcomes; also writes index.html";
-        match self {
-            Topic::BuiltIn(Listing::Figures) => {
-                let about = "Metrics that `--expect` can limit, such as latency percentiles (alias: figures)";
-                Some(PossibleValue::new("metrics").alias("figures").help(about))
-            }
-            Topic::BuiltIn(listing) => listing.to_possible_value(),
-            Topic::Runs => Some(PossibleValue::new("runs").help(about)),
-        }
-    }
 }
 
 /// One thing that there is.
@@ -190,29 +175,26 @@ pub(crate) fn execute(arguments: &ListArgs) -> Exit {
         lines.extend([String::new(), "Run `splitbrain list TOPIC` for one of these.".into()]);
         return print(&topics, &lines, arguments.json);
     };
-    let listing = match (topic, &arguments.name) {
-        (Topic::Runs, None) => return runs::list(&arguments.results, arguments.json),
-        (Topic::BuiltIn(listing), None) => listing,
-        (Topic::BuiltIn(Listing::Targets), Some(target)) => {
-            return match settings::load(target) {
-                Ok(all) => print(&all, &settings::lines(target, &all, columns), arguments.json),
+    if let Some(name) = &arguments.name {
+        return match topic {
+            Topic::Targets => match settings::load(name) {
+                Ok(all) => print(&all, &settings::lines(name, &all, columns), arguments.json),
                 Err(exit) => exit,
-            };
-        }
-        (Topic::BuiltIn(Listing::Workloads), Some(name)) => {
-            return refuse(format!("to print a workload, use `splitbrain show workload {name}`"));
-        }
-        (_, Some(name)) => {
-            return refuse(format!("only `list targets` takes a name. Remove `{name}`"));
-        }
-    };
-    let entries = match listing {
-        Listing::Targets => targets(),
-        Listing::Workloads => {
+            },
+            Topic::Workloads => {
+                refuse(format!("to print a workload, use `splitbrain show workload {name}`"))
+            }
+            _ => refuse(format!("only `list targets` takes a name. Remove `{name}`")),
+        };
+    }
+    let entries = match topic {
+        Topic::Runs => return runs::list(&arguments.results, arguments.json),
+        Topic::Targets => targets(),
+        Topic::Workloads => {
             WORKLOADS.iter().filter(|(name, _)| is_listed(name)).map(workload).collect()
         }
-        Listing::Types => TYPES.iter().map(|kind| entry(kind.name, kind.about)).collect(),
-        Listing::Faults => {
+        Topic::Types => TYPES.iter().map(|kind| entry(kind.name, kind.about)).collect(),
+        Topic::Faults => {
             let cuts =
                 CUTS.iter().chain(&PARTITION_VARIANTS).map(|(name, about)| entry(name, about));
             let written = |fault: &Fault| format!("{}: {}", fault.name, fault.example);
@@ -223,14 +205,14 @@ pub(crate) fn execute(arguments: &ListArgs) -> Exit {
                 .map(|(name, about)| Entry { kind: Some(TIMED), ..entry(name, about) });
             cuts.chain(others).chain(timed).collect()
         }
-        Listing::Checkers => checkers(),
-        Listing::Figures => metrics(),
+        Topic::Checkers => checkers(),
+        Topic::Metrics => metrics(),
     };
     let is_brief = Detail::current() != Detail::Full;
-    let lines = match listing {
-        Listing::Workloads => workloads::lines(columns, Detail::current()),
-        Listing::Targets if is_brief => target_groups::lines(columns),
-        Listing::Checkers if is_brief => common_checkers(columns),
+    let lines = match topic {
+        Topic::Workloads => workloads::lines(columns, Detail::current()),
+        Topic::Targets if is_brief => target_groups::lines(columns),
+        Topic::Checkers if is_brief => common_checkers(columns),
         _ => lines(&entries, columns),
     };
     print(&entries, &lines, arguments.json)
@@ -300,7 +282,7 @@ fn figure(figure: &Figure) -> Entry {
 
 /// What a run can be checked for, and what a recorded history can.
 fn checkers() -> Vec<Entry> {
-    let of_run = described_checks().map(|(name, about)| (name, about, WORKLOAD_CHECK));
+    let of_run = CHECKS.into_iter().map(|(name, about)| (name, about, WORKLOAD_CHECK));
     let models = registry::CHECKERS.iter().map(|model| (model.name, model.about, MODEL));
     of_run
         .chain(models)

@@ -22,13 +22,13 @@ use splitbrain_support::text;
 use super::{harness_error, now, print_plan, refuse, unwritable};
 use crate::cli::prepare::consent;
 use crate::cli::prepare::loading::{missing_programs, registry, with_registry};
-use crate::cli::{MatrixArguments, TargetArgs, TargetUse};
+use crate::cli::{MatrixArgs, TargetUse};
 
 /// The stored positions of the maps beside the file of `--readme`.
 const POSITIONS: &str = "maps.json";
 
-pub(crate) fn execute(target: &TargetArgs, arguments: &MatrixArguments) -> Exit {
-    let targets = match target.select_all(&arguments.targets, TargetUse::Matrix) {
+pub(crate) fn execute(arguments: &MatrixArgs) -> Exit {
+    let targets = match arguments.target.select_all(&arguments.targets, TargetUse::Matrix) {
         Ok(targets) => targets,
         Err(error) => return refuse(error),
     };
@@ -162,7 +162,7 @@ impl Due {
 
 /// The runs that are still to be made: the first of every row, then the second of every row, ...; those
 /// without cuts last.
-fn to_make(systems: &[System], arguments: &MatrixArguments, seed: u64, results: &Path) -> Vec<Due> {
+fn to_make(systems: &[System], arguments: &MatrixArgs, seed: u64, results: &Path) -> Vec<Due> {
     let mut due = Vec::new();
     let is_asked = |part: &Part| arguments.only.is_none_or(|only| only == *part);
     for part in [Part::Cuts, Part::Cost, Part::Isolation].into_iter().filter(is_asked) {
@@ -189,7 +189,7 @@ fn to_make(systems: &[System], arguments: &MatrixArguments, seed: u64, results: 
 /// that was interrupted.
 fn measure(
     systems: &mut [System],
-    arguments: &MatrixArguments,
+    arguments: &MatrixArgs,
     seed: u64,
     folders: &[PathBuf],
 ) -> io::Result<bool> {
@@ -270,7 +270,7 @@ fn drawn(systems: &[System], results: &Path) -> anyhow::Result<[String; 4]> {
 }
 
 /// Writes all of that and the Markdown, prints the table, and says how it ended.
-fn conclude(systems: &[System], arguments: &MatrixArguments, results: &Path) -> Exit {
+fn conclude(systems: &[System], arguments: &MatrixArgs, results: &Path) -> Exit {
     let [json, page, cuts, uncut] = match drawn(systems, results) {
         Ok(drawn) => drawn,
         Err(error) => return harness_error(error),
@@ -318,7 +318,7 @@ fn write_readme(path: &Path, systems: &[System]) -> anyhow::Result<()> {
 /// Another verdict outranks one that is missing. What cannot be run here counts if it was named,
 /// or if there is nothing else, or if it was to come back from other machines. If only the cost or the
 /// isolation was asked for, it has to be known wherever it can be.
-fn exit(systems: &[System], arguments: &MatrixArguments) -> Exit {
+fn exit(systems: &[System], arguments: &MatrixArgs) -> Exit {
     let (only, is_collected) = (arguments.only, !arguments.collect.is_empty());
     let is_asked = |part| only.is_none_or(|only| only == part);
     let mut cost_runs = systems.iter().flat_map(|it| &it.rows).flat_map(|row| &row.uncut.runs);

@@ -10,20 +10,24 @@ use splitbrain_support::screen::{Detail, Screen, say, wrap};
 
 use crate::cli::prepare::loading::{Planned, planned_with, request};
 use crate::cli::prepare::{command, consent, images};
-use crate::cli::{PlanArguments, RunOptions, TargetArgs};
+use crate::cli::{PlanArgs, RunOptions, WorkloadOptions};
 
-pub(crate) fn execute(
-    target: &TargetArgs,
-    arguments: &PlanArguments,
-    options: &RunOptions,
-    with_rules: bool,
-    with_commands: bool,
-) -> Exit {
-    let planned = request(target, arguments).and_then(|request| planned_with(&request, options));
+pub(crate) fn execute(arguments: &PlanArgs) -> Exit {
+    match arguments.more.is_suite(&arguments.plan.workload) {
+        true => super::suite::plan(arguments).err().unwrap_or(Exit::Valid),
+        false => print_workload(&arguments.plan, arguments),
+    }
+}
+
+/// Prints the whole plan of one workload, which may be part of the suite in `arguments`.
+pub(super) fn print_workload(workload: &WorkloadOptions, arguments: &PlanArgs) -> Exit {
+    let options = &arguments.options;
+    let planned =
+        request(&arguments.target(), workload).and_then(|request| planned_with(&request, options));
     let printed =
         planned.and_then(|it| it.with_mode(options)).and_then(|Planned { mut plan, .. }| {
             let remarks = review(&mut plan, options)?;
-            print(&plan, &remarks, with_rules, with_commands);
+            print(&plan, &remarks, arguments.rules, arguments.commands);
             Ok(())
         });
     printed.err().unwrap_or(Exit::Valid)

@@ -29,12 +29,12 @@ use splitbrain_support::heartbeat::analysing;
 use splitbrain_support::screen::{self, Detail, Screen};
 
 use super::{harness_error, refuse, unwritable};
+use crate::cli::RunArgs;
 use crate::cli::prepare::consent::Faults;
 use crate::cli::prepare::loading::{
     Planned, faults_possible, planned_with, programs_present, registry, request,
 };
 use crate::cli::prepare::{command, consent, discover, images, replay, variation};
-use crate::cli::{RunArguments, RunOptions, TargetArgs};
 
 /// Where a run keeps its results, and how it prints them.
 pub(super) struct RunSettings<'a> {
@@ -43,6 +43,7 @@ pub(super) struct RunSettings<'a> {
     /// Skip the confirmation on an existing cluster.
     pub yes: bool,
     pub json: bool,
+    /// Print progress as JSON lines on standard error, and no summary. For `child-run`.
     pub progress_json: bool,
     pub cuts_per_year: Option<u32>,
     pub verbose: u8,
@@ -61,36 +62,32 @@ impl<'a> RunSettings<'a> {
         }
     }
 
-    pub fn of(arguments: &'a RunArguments, verbose: u8) -> Self {
-        let RunArguments { ref results, yes, json, progress_json, cuts_per_year, .. } = *arguments;
-        RunSettings { results, data_dir: None, yes, json, progress_json, cuts_per_year, verbose }
+    pub fn of(arguments: &'a RunArgs, verbose: u8) -> Self {
+        RunSettings {
+            data_dir: arguments.options.data_dir.as_deref(),
+            yes: arguments.yes,
+            cuts_per_year: arguments.cuts_per_year,
+            ..RunSettings::new(&arguments.results, arguments.json, verbose)
+        }
     }
 }
 
-pub(crate) fn execute(
-    target: &TargetArgs,
-    arguments: &RunArguments,
-    options: &RunOptions,
-    verbose: u8,
-) -> Exit {
+pub(crate) fn execute(arguments: &RunArgs, verbose: u8) -> Exit {
+    let settings = &RunSettings::of(arguments, verbose);
     let original = variation::original(&arguments.plan.workload);
-    let (exit, directory) = match test(target, arguments, options, verbose) {
-        Ok(it) => (say(&RunSettings::of(arguments, verbose), &it), it.result.directory),
+    let (exit, directory) = match test(arguments, settings) {
+        Ok(it) => (say(settings, &it), it.result.directory),
         Err(exit) => return exit,
     };
-    if let Some(original) = original.filter(|_| !arguments.progress_json) {
+    if let Some(original) = original {
         variation::compare_with(&original, &directory, &arguments.results, arguments.json);
     }
     exit
 }
 
 /// Plans, records and judges the run. On `Err`, the cause has been printed to standard error.
-pub(crate) fn test(
-    target: &TargetArgs,
-    arguments: &RunArguments,
-    options: &RunOptions,
-    verbose: u8,
-) -> Result<Conclusion, Exit> {
+fn test(arguments: &RunArgs, settings: &RunSettings) -> Result<Conclusion, Exit> {
+    let (target, options) = (&arguments.target(), &arguments.options);
     discover::require_consent(target, arguments.yes)?;
     let planned = planned_with(&request(target, &arguments.plan)?, options)?;
     command::check(&planned.plan, &arguments.plan.workload, options)?;
@@ -98,15 +95,8 @@ pub(crate) fn test(
     if !planned.plan.decisions.known_failure.is_empty() {
         screen::inform("`known-failure` applies only in a suite, or with `--times 1`");
     }
-    // A campaign attributes a failure to its own faults, and its control runs must have none.
-    let console = if arguments.progress_json { None } else { command::console(&mut planned.plan)? };
-    let data_dir = options.data_dir.as_deref();
-    play(
-        planned,
-        &RunSettings { data_dir, ..RunSettings::of(arguments, verbose) },
-        Purpose::Test,
-        console,
-    )
+    let console = command::console(&mut planned.plan)?;
+    play(planned, settings, Purpose::Test, console)
 }
 
 /// Records and judges a planned run. A `console` accepts faults from the user or from the command.

@@ -9,9 +9,9 @@ use splitbrain_store::{PLAN, RunFolder};
 use splitbrain_support::exit::Exit;
 
 use super::refuse;
-use crate::cli::ShellArguments;
+use crate::cli::ShellArgs;
 
-pub fn shell(arguments: &ShellArguments) -> Exit {
+pub fn shell(arguments: &ShellArgs) -> Exit {
     let run = arguments.run.clone().or_else(|| newest(Path::new("results"), &arguments.node));
     if run.as_ref().is_none_or(|run| !Running::path(run).exists())
         && let Some(rejection) = existing_cluster(arguments)
@@ -29,7 +29,7 @@ pub fn shell(arguments: &ShellArguments) -> Exit {
 }
 
 /// The rejection, if `up` is attached to an existing cluster. It has the command that works there.
-fn existing_cluster(ShellArguments { node, run, command }: &ShellArguments) -> Option<String> {
+fn existing_cluster(ShellArgs { node, run, command }: &ShellArgs) -> Option<String> {
     let runs = run_directories(run.as_deref().unwrap_or(Path::new("results")));
     let active = runs.iter().filter(|run| protocol::connect(run).is_ok());
     let mut targets = active.filter_map(|run| Some(RunFolder::open(run).ok()?.spec().ok()?.target));

@@ -56,13 +56,11 @@ fn text(ShowArgs { kind, name }: &ShowArgs, registry: &Registry) -> Result<Strin
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::{CommandArgs, Invocation, parse};
+    use crate::cli::{CommandArgs, parse};
 
     fn show(line: &str) -> Result<String, String> {
         let words = ["splitbrain", "show"].into_iter().chain(line.split(' '));
-        let CommandArgs::Show(arguments) = parse::<Invocation>(words).unwrap().command else {
-            panic!("{line}")
-        };
+        let CommandArgs::Show(arguments) = parse(words).unwrap().command else { panic!("{line}") };
         with_registry(|registry| Ok(text(&arguments, registry))).unwrap()
     }
 

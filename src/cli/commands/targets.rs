@@ -8,10 +8,10 @@ use splitbrain_support::screen::say;
 
 use super::{harness_error, refuse};
 use crate::cli::prepare::{loading, outdated};
-use crate::cli::{InstallArguments, TargetArgs, TargetUse};
+use crate::cli::{InstallArgs, TargetUse};
 
-pub(crate) fn execute(target: &TargetArgs, arguments: &InstallArguments) -> Exit {
-    let names = match target.select_all(&arguments.names, TargetUse::Install) {
+pub(crate) fn execute(arguments: &InstallArgs) -> Exit {
+    let names = match arguments.target.select_all(&arguments.names, TargetUse::Install) {
         Ok(names) => names,
         Err(error) => return refuse(error),
     };

@@ -21,7 +21,7 @@ use super::run::{RunSettings, play, say};
 use super::{control, refuse};
 use crate::cli::prepare::loading::{Planned, with_registry};
 use crate::cli::prepare::{command, discover};
-use crate::cli::{Selection, TargetArgs, TargetUse, UpArguments, UpOptions};
+use crate::cli::{Selection, TargetUse, UpArgs};
 
 const WORKLOAD: &str = "up";
 const TARGET: &str = "reference";
@@ -31,21 +31,12 @@ const COMMAND_LIMIT: Duration = Duration::from_secs(3600);
 /// The only phase before `settle` in a session with a command. The run then waits for the command.
 const LEAD_IN: PhaseSpec = PhaseSpec::healthy(Duration::from_secs(2));
 
-pub(crate) fn execute(
-    target: &TargetArgs,
-    arguments: &UpArguments,
-    options: &UpOptions,
-    verbose: u8,
-) -> Exit {
-    session(target, arguments, options, verbose).unwrap_or_else(|exit| exit)
+pub(crate) fn execute(arguments: &UpArgs, verbose: u8) -> Exit {
+    session(arguments, verbose).unwrap_or_else(|exit| exit)
 }
 
-fn session(
-    target: &TargetArgs,
-    arguments: &UpArguments,
-    options: &UpOptions,
-    verbose: u8,
-) -> Result<Exit, Exit> {
+fn session(arguments: &UpArgs, verbose: u8) -> Result<Exit, Exit> {
+    let target = &arguments.target();
     let default_target = if arguments.workload.is_none() { TARGET } else { "" };
     discover::require_consent(target, arguments.yes)?;
     let Selection { target, set } = discover::select(target, TargetUse::Run)?;
@@ -54,15 +45,15 @@ fn session(
         target: target.unwrap_or_else(|| default_target.into()),
         set,
         seed: Some(arguments.seed.unwrap_or_else(|| rand::random::<u32>().into())),
-        overrides: Overrides { cluster: options.cluster.clone(), ..Overrides::default() },
+        overrides: Overrides { cluster: arguments.cluster.clone(), ..Overrides::default() },
         ..RunRequest::default()
     };
     let mut plan = prepared(&request, arguments)?;
-    plan.request.overrides.consent = options.consent;
+    plan.request.overrides.consent = arguments.consent;
     let settings = RunSettings::new(&arguments.results, arguments.json, verbose);
     let settings = RunSettings { yes: arguments.yes, ..settings };
-    let limit = options.command_timeout.or(Some(COMMAND_LIMIT));
-    if let Some(command) = UserCommand::new(&options.command, limit) {
+    let limit = arguments.command_timeout.or(Some(COMMAND_LIMIT));
+    if let Some(command) = UserCommand::new(&arguments.command, limit) {
         // On an existing cluster, the examples would allow what the user has not asked for.
         let allow = if plan.target.is_attached() { &arguments.allow } else { &plan.request.fault };
         let command = UserCommand { allow: allow.clone(), ..command };
@@ -78,7 +69,7 @@ fn session(
     let is_json = arguments.json;
     let announce = Box::new(move |status: &Status| announce(status, is_json));
     let address = SocketAddrV4::new(
-        options.web_listen.unwrap_or(Ipv4Addr::LOCALHOST),
+        arguments.web_listen.unwrap_or(Ipv4Addr::LOCALHOST),
         arguments.web_port.unwrap_or(0),
     );
     let assets = || Assets::new(CLUSTER_STYLE, with_cluster);
@@ -120,7 +111,7 @@ fn run_command(
 
 /// A plan with an example of every fault that the target and this host support, so that the cluster is
 /// started with all that they need.
-fn prepared(request: &RunRequest, arguments: &UpArguments) -> Result<RunSpec, Exit> {
+fn prepared(request: &RunRequest, arguments: &UpArgs) -> Result<RunSpec, Exit> {
     let mut request = request.clone();
     request.fault = match arguments.allow.is_empty() {
         true => vec![ANY_FAULT.into()],

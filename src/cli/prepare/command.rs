@@ -14,7 +14,7 @@ use splitbrain_workload::types::shell::ALLOW_FLAG;
 
 use super::loading::with_registry;
 use crate::cli::commands::{harness_error, refuse};
-use crate::cli::{RunOptions, SuperviseArguments};
+use crate::cli::{RunOptions, SuperviseArgs};
 
 /// The command on the command line, if there is one.
 pub(crate) fn given(options: &RunOptions) -> Option<UserCommand> {
@@ -130,7 +130,7 @@ pub(crate) fn rejection(command: Option<&UserCommand>) -> Option<String> {
     })
 }
 
-pub fn supervise(arguments: &SuperviseArguments) -> Exit {
+pub fn supervise(arguments: &SuperviseArgs) -> Exit {
     let Some((program, rest)) = arguments.command.split_first() else {
         return refuse("no command");
     };

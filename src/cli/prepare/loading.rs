@@ -21,7 +21,7 @@ use splitbrain_support::screen::{Screen, concealed, inform};
 
 use super::{command, discover, images, outdated, replay};
 use crate::cli::commands::refuse;
-use crate::cli::{PlanArguments, RunOptions, Selection, TargetArgs, TargetUse};
+use crate::cli::{RunOptions, Selection, TargetArgs, TargetUse, WorkloadOptions};
 
 /// What is to be run.
 pub struct Planned {
@@ -31,7 +31,7 @@ pub struct Planned {
 }
 
 /// The request of `run` or `plan`. An error has been printed to standard error.
-pub fn request(target: &TargetArgs, arguments: &PlanArguments) -> Result<RunRequest, Exit> {
+pub fn request(target: &TargetArgs, arguments: &WorkloadOptions) -> Result<RunRequest, Exit> {
     let Selection { target, set } = discover::select(target, TargetUse::Run)?;
     let name = &arguments.workload;
     if built_in::text(name).is_some() && Path::new(name).is_dir() {

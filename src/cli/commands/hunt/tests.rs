@@ -14,7 +14,7 @@ use splitbrain_support::variables::words;
 
 use super::*;
 use crate::cli::prepare::loading;
-use crate::cli::{CommandArgs, Invocation, parse};
+use crate::cli::{CommandArgs, parse};
 
 fn input(workload: &str, target: &str, set: &[String]) -> HuntInput {
     let (workload, target, set) = (workload.into(), target.into(), set.to_vec());
@@ -86,11 +86,11 @@ fn path(file: &tempfile::NamedTempFile) -> &str {
 
 /// The plan of a `splitbrain run` command line.
 fn planned(line: &str) -> RunSpec {
-    let parsed: Invocation = parse(words::split(line).unwrap().0).unwrap();
+    let parsed = parse(words::split(line).unwrap().0).unwrap();
     let CommandArgs::Run(run) = parsed.command else { panic!("{line}") };
-    let (arguments, options) = (&run.arguments.run.plan, &run.arguments.options);
+    let options = &run.options;
     let planned =
-        loading::planned_with(&loading::request(&run.target, arguments).unwrap(), options);
+        loading::planned_with(&loading::request(&run.target(), &run.plan).unwrap(), options);
     planned.and_then(|it| it.with_mode(options)).expect(line).plan
 }
 

@@ -30,9 +30,9 @@ use splitbrain_support::text;
 use super::internal::child_run;
 use super::run::RunSettings;
 use super::{harness_error, refuse, run, unwritable};
+use crate::cli::RunArgs;
 use crate::cli::prepare::loading::registry;
 use crate::cli::prepare::{command, discover};
-use crate::cli::{RunArgs, TargetArgs};
 
 /// The most runs of a workload. All are planned before the first one starts.
 pub(super) const MOST_TIMES: i64 = 1000;
@@ -69,23 +69,24 @@ pub(crate) struct RepeatOptions {
 }
 
 /// `None` if the arguments ask for a single run.
-pub(crate) fn execute(target: &TargetArgs, arguments: &RunArgs) -> Option<Exit> {
-    if arguments.repeat.times.is_some() || arguments.more.is_suite(&arguments.run.plan.workload) {
-        return Some(play(target, arguments).unwrap_or_else(|exit| exit));
+pub(crate) fn execute(arguments: &RunArgs) -> Option<Exit> {
+    if arguments.repeat.times.is_some() || arguments.more.is_suite(&arguments.plan.workload) {
+        return Some(play(arguments).unwrap_or_else(|exit| exit));
     }
     let error = "`--at-once` requires several workloads or `--times`. Remove it";
     arguments.repeat.at_once.map(|_| refuse(error))
 }
 
-fn play(target: &TargetArgs, arguments: &RunArgs) -> Result<Exit, Exit> {
-    let RunArgs { run, more, options, repeat, .. } = arguments;
-    let unwritten = |error: std::io::Error| refuse(unwritable(&run.results, &error));
-    let directory = run.results.join(reports::DIRECTORY);
+fn play(arguments: &RunArgs) -> Result<Exit, Exit> {
+    let RunArgs { plan, results, more, options, repeat, .. } = arguments;
+    let target = &arguments.target();
+    let unwritten = |error: std::io::Error| refuse(unwritable(results, &error));
+    let directory = results.join(reports::DIRECTORY);
     reports::remove(&directory).map_err(unwritten)?;
     reject_flags_of_single_runs(arguments)?;
-    discover::require_consent(target, run.yes)?;
-    let files = more.find(&run.plan.workload, &run.results)?;
-    let mut tests = planning::tests(target, &run.plan, options, &files, repeat.times)?;
+    discover::require_consent(target, arguments.yes)?;
+    let files = more.find(&plan.workload, results)?;
+    let mut tests = planning::tests(target, plan, options, &files, repeat.times)?;
     for plan in tests.iter_mut().flat_map(|it| &mut it.plans) {
         stored_secrets::restore(plan, &registry()).map_err(refuse)?;
     }
@@ -104,7 +105,7 @@ fn play(target: &TargetArgs, arguments: &RunArgs) -> Result<Exit, Exit> {
         ended += 1;
         let status = match &result.error {
             // Without a summary, nothing else shows the error to a person.
-            Some(error) if run.json => error.trim_end(),
+            Some(error) if arguments.json => error.trim_end(),
             Some(_) => "error",
             None if result.is_known_failure() => "known failure",
             None => result.outcome.status.as_str(),
@@ -118,11 +119,11 @@ fn play(target: &TargetArgs, arguments: &RunArgs) -> Result<Exit, Exit> {
     suite.own_notes.extend(files.notes());
     let json = reports::json(&batch, &suite).map_err(harness_error)?;
     let page = reports::store(&directory, &json, &suite);
-    match run.json {
+    match arguments.json {
         true => print!("{json}"),
         false => print!("{}", summary::printout(Frame::stdout(&suite), page.as_deref().ok())),
     }
-    Ok(exit(&suite, &run.results, page.err()))
+    Ok(exit(&suite, results, page.err()))
 }
 
 /// `splitbrain report` for the directory of a suite.
@@ -148,11 +149,10 @@ fn exit(suite: &TestResult, results: &Path, unwritten: Option<std::io::Error>) -
     error.filter(|_| suite.exit() != Exit::Invalid).unwrap_or(suite.exit())
 }
 
-fn reject_flags_of_single_runs(RunArgs { run, requests, .. }: &RunArgs) -> Result<(), Exit> {
+fn reject_flags_of_single_runs(arguments: &RunArgs) -> Result<(), Exit> {
     let flags = [
-        ("`--show-requests`", requests.show_requests),
-        ("`--cuts-per-year`", run.cuts_per_year.is_some()),
-        ("`--progress-json`", run.progress_json),
+        ("`--show-requests`", arguments.requests.show_requests),
+        ("`--cuts-per-year`", arguments.cuts_per_year.is_some()),
     ];
     match &Vec::from_iter(flags.iter().filter(|it| it.1).map(|it| it.0))[..] {
         [] => Ok(()),
@@ -166,8 +166,7 @@ fn reject_flags_of_single_runs(RunArgs { run, requests, .. }: &RunArgs) -> Resul
 /// Checks the host for every test, and then prints their warnings and asks for consent.
 fn approve(tests: Vec<Test>, arguments: &RunArgs) -> Result<Vec<Job>, Exit> {
     let RunArgs { options, repeat, .. } = arguments;
-    let settings =
-        RunSettings { data_dir: options.data_dir.as_deref(), ..RunSettings::of(&arguments.run, 0) };
+    let settings = RunSettings::of(arguments, 0);
     let is_several = tests.len() > 1;
     let mut reported = Vec::new();
     let prepared = planning::all_valid(tests.iter().map(|test| {

@@ -11,11 +11,11 @@ use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::{Detail, say};
 use splitbrain_support::text;
 
-use crate::cli::commands::plan::review;
+use crate::cli::commands::plan::{print_workload, review};
 use crate::cli::commands::{refuse, run};
 use crate::cli::prepare::command;
 use crate::cli::prepare::loading::{planned_by, registry, report, request};
-use crate::cli::{PlanArgs, PlanArguments, RunOptions, TargetArgs};
+use crate::cli::{PlanArgs, RunOptions, TargetArgs, WorkloadOptions};
 
 /// A workload of the suite.
 pub(super) struct Test {
@@ -28,20 +28,17 @@ pub(super) struct Test {
     pub has_drawn_seed: bool,
 }
 
-/// `splitbrain plan` for a suite. `print` prints the whole plan of one workload.
-pub(crate) fn plan(
-    target: &TargetArgs,
-    arguments: &PlanArgs,
-    print: impl Fn(&PlanArguments) -> Exit,
-) -> Result<(), Exit> {
+/// `splitbrain plan` for a suite.
+pub(crate) fn plan(arguments: &PlanArgs) -> Result<(), Exit> {
     let files = arguments.more.find(&arguments.plan.workload, "results".as_ref())?;
-    let mut tests = tests(target, &arguments.plan, &arguments.options, &files, None)?;
+    let mut tests = tests(&arguments.target(), &arguments.plan, &arguments.options, &files, None)?;
     let is_full = arguments.rules || arguments.commands || Detail::current() == Detail::Full;
     if is_full {
         all_valid(tests.iter().map(|test| {
             println!("{}", test.name);
-            let exit =
-                print(&PlanArguments { workload: test.path.clone(), ..arguments.plan.clone() });
+            let workload =
+                WorkloadOptions { workload: test.path.clone(), ..arguments.plan.clone() };
+            let exit = print_workload(&workload, arguments);
             println!();
             (test.path.as_str(), if exit == Exit::Valid { Ok(()) } else { Err(exit) })
         }))?;
@@ -65,7 +62,7 @@ pub(crate) fn plan(
 
 pub(super) fn tests(
     target: &TargetArgs,
-    arguments: &PlanArguments,
+    arguments: &WorkloadOptions,
     options: &RunOptions,
     files: &Files,
     times: Option<u16>,

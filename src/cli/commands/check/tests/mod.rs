@@ -15,7 +15,7 @@ use serde_json::{Value as Json, json};
 
 use super::compact::PROPOSAL;
 use super::*;
-use crate::cli::{CommandArgs, Invocation, parse};
+use crate::cli::{CommandArgs, parse};
 
 const VALID: &str = "valid";
 const INVALID: &str = "invalid";
@@ -25,9 +25,7 @@ const UNKNOWN: &str = "unknown";
 pub(super) fn arguments_of(
     line: impl IntoIterator<Item = impl Into<OsString> + Clone>,
 ) -> CheckArgs {
-    let CommandArgs::Check(arguments) = parse::<Invocation>(line).unwrap().command else {
-        panic!()
-    };
+    let CommandArgs::Check(arguments) = parse(line).unwrap().command else { panic!() };
     arguments
 }
 
