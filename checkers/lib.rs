@@ -116,3 +116,8 @@ pub mod verdict;
 pub mod versioned;
 pub mod watch;
 mod words;
+
+/// Compiles the example of the README.
+#[cfg(doctest)]
+#[doc = include_str!("README.md")]
+struct Readme;

@@ -118,22 +118,11 @@ impl Tracer {
     /// # Errors
     /// If a socket or thread cannot be created.
     pub fn start(report: impl Fn(Write<'_>) + Send + Sync + 'static) -> io::Result<Tracer> {
-        Tracer::start_with_syncs(report, || {})
+        Tracer::start_with_sync_paths(report, |_| {})
     }
 
-    /// As [`start`](Tracer::start), and calls `on_sync` for each `sync` and `syncfs`, on any file system.
-    ///
-    /// # Errors
-    /// If a socket or thread cannot be created.
-    pub fn start_with_syncs(
-        report: impl Fn(Write<'_>) + Send + Sync + 'static,
-        on_sync: impl Fn() + Send + Sync + 'static,
-    ) -> io::Result<Tracer> {
-        Tracer::start_with_sync_paths(report, move |_| on_sync())
-    }
-
-    /// As [`start_with_syncs`](Tracer::start_with_syncs). `on_sync` gets the path of the descriptor of a `syncfs`.
-    /// The call waits for it, unless the process has a clock.
+    /// As [`start`](Tracer::start), and calls `on_sync` for each `sync` and `syncfs`, on any file system. It gets
+    /// the path of the descriptor of a `syncfs`. The call waits for it, unless the process has a clock.
     ///
     /// # Errors
     /// If a socket or thread cannot be created.
@@ -292,9 +281,9 @@ mod tests {
         let (sender, receiver) = mpsc::channel();
         let owned = |it: Write<'_>| (it.path.to_path_buf(), it.source.map(Path::to_path_buf));
         let (on_sync, syncs) = mpsc::channel();
-        let tracer = Tracer::start_with_syncs(
+        let tracer = Tracer::start_with_sync_paths(
             move |write| sender.send(owned(write)).unwrap(),
-            move || on_sync.send(()).unwrap(),
+            move |_| on_sync.send(()).unwrap(),
         )
         .unwrap();
         let mut shell = Command::new("sh");

@@ -1,4 +1,4 @@
-//! Parsers for data that a released type holds only as text. Each is tested against its formatter.
+//! Parsers for data that a witness or an error holds only as text. Each is tested against its formatter.
 
 use splitbrain_checkers::finding::Witness;
 use splitbrain_checkers::history::Value;

@@ -1,4 +1,4 @@
-//! Parses the error texts of drivers. A released `Reply`, like a stored history, holds only text.
+//! Parses the error texts of drivers. A `Reply`, like a stored history, holds only text.
 
 use splitbrain_checkers::response::Response;
 use splitbrain_targets::driver::{CONFLICT, NOT_LEADER, SHADOWED};

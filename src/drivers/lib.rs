@@ -177,10 +177,12 @@ fn container(node: &NodeSpec) -> Option<Container> {
         Network::Of(owner) if !node.site.is_containerized() => owner,
         Network::Of(_) | Network::Foreign => return None,
     };
-    let mut container = Container::new(name.clone(), node.ip);
-    container.hosts = [&[service.name.to_string()], &service.aliases[..]].concat();
-    container.ports.clone_from(&service.ports);
-    container.published.clone_from(&service.published);
-    container.is_sentinel = service.is_sentinel;
-    Some(container)
+    Some(Container {
+        name: name.clone(),
+        ip: node.ip,
+        hosts: [&[service.name.to_string()], &service.aliases[..]].concat(),
+        ports: service.ports.clone(),
+        published: service.published.clone(),
+        is_sentinel: service.is_sentinel,
+    })
 }

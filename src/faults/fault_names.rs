@@ -1,4 +1,4 @@
-//! What the released records of partitions and faults hold only in their names.
+//! What the stored records of partitions and faults hold only in their names.
 
 use std::collections::BTreeSet;
 

@@ -71,11 +71,6 @@ pub trait Server: Send + Sync {
         unsupported()
     }
 
-    /// Never called. Kept for implementations that were written against earlier releases.
-    async fn hurt(&self) -> io::Result<()> {
-        Ok(())
-    }
-
     /// Runs the recipe's recovery command. Called on the first node when all are down, before any restart.
     async fn recover(&self) -> io::Result<()> {
         Ok(())

@@ -62,16 +62,6 @@ pub struct Turn {
 }
 
 impl Timing {
-    /// From `from` on, for as long as `lasts`, with `rolling` between the nodes.
-    pub fn new(from: Duration, lasts: Duration, rolling: Duration) -> Timing {
-        Timing { from, lasts, rolling, ..Timing::default() }
-    }
-
-    #[must_use]
-    pub fn with_triggers(self, when: Option<Trigger>, until: Option<Trigger>) -> Timing {
-        Timing { when, until, ..self }
-    }
-
     /// Whether it is the default, apart from `lasts`.
     pub fn has_only_end(&self) -> bool {
         *self == Timing { lasts: self.lasts, ..Timing::default() }

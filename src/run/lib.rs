@@ -68,7 +68,7 @@ use tokio::time::Instant;
 ///
 /// # Errors
 /// If the harness failed, so that nothing can be judged.
-pub(crate) async fn run_with(
+pub(crate) async fn run(
     inside: Option<&Inside>,
     plan: &RunSpec,
     expanded: &Expanded,

@@ -109,7 +109,7 @@ async fn play(
     let attached = plan.target.is_attached().then(|| plan.request.target.arguments());
     tokio::spawn(listen(signals, stop, attached));
     tracing::info!(seed = plan.seed, target = %plan.target.name, "run started");
-    let result = run::run_with(inside, plan, expanded, folder, progress, stopped, console).await;
+    let result = run::run(inside, plan, expanded, folder, progress, stopped, console).await;
     drop(reserve);
     let result = result.map_err(|fault| {
         (expanded.secrets.mask_text(&with_hint(&fault, &plan.target)), fault.log())

@@ -1,8 +1,5 @@
 //! The internal model of a run: what planning produces, and what every later stage reads.
 //!
-//! These types can gain fields and variants. `plan::format` converts them to and from the released types, which are
-//! also the format of `plan.yaml`. The types that `src/api/` lists are released, and cannot change.
-//!
 //! This crate is internal to splitbrain, and has no stable API.
 
 mod behaviour;
@@ -63,7 +60,7 @@ pub use splitbrain_sandbox::image::spec::{
 pub use splitbrain_support::healthcheck::Healthcheck;
 pub use splitbrain_workload::native_types::{NativeType, NativeTypes};
 pub use workload::WorkloadSpec;
-pub use workload::check::{CHECKS, Check, described_checks};
+pub use workload::check::{CHECKS, Check};
 pub use workload::load::{KeyChoice, Load, PACE_MARK, RATE_MARK, RatePolicy, Routing};
 pub use workload::members::{ClientProfile, Member};
 pub use workload::phase::{PhaseSpec, cap_phases, is_plain_partition, spans_phase};

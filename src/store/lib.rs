@@ -98,7 +98,7 @@ pub enum Ending {
     },
 }
 
-/// The messages with which a soak run ends between two rounds. The released type has no field for the cause.
+/// The messages with which a soak run ends between two rounds. `run.json` has no field for the cause.
 impl Ending {
     pub const UNRECOVERED: &str = "the cluster did not recover from a round";
     pub const FAILED_ROUND: &str = "--fail-fast stopped it after a failed round";

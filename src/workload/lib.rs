@@ -54,7 +54,7 @@ pub(crate) use properties::Features;
 pub use properties::Properties;
 use rand::RngCore;
 pub use registry::{REGISTRY, TYPES, all, find};
-pub use rehearse::{rehearse, rehearse_with_errors};
+pub use rehearse::rehearse;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::convergence;

@@ -1,7 +1,6 @@
 //! The objects of a run, which all clients share.
 
 use std::collections::BTreeSet;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
@@ -23,7 +22,7 @@ pub const AUTO_OVERWRITES: u32 = 50;
 pub const WARM_UP_BASE: u32 = 900_000;
 
 /// Generates the operations of a type whose setup defines them, instead of [`DataType::request`].
-pub trait RequestSource: Send + Sync + UnwindSafe + RefUnwindSafe {
+pub trait RequestSource: Send + Sync {
     /// An operation of this kind.
     fn next(&self, f: &Function, random: &mut dyn RngCore) -> Request;
 

@@ -87,8 +87,7 @@ impl Features {
     };
 }
 
-/// Shorthands for the [`Properties`]. They take precedence over the released methods of
-/// [`DataType`](super::DataType), which know only the built-in types.
+/// Shorthands for the [`Properties`].
 impl dyn WorkloadType {
     /// Every operation that a workload may use.
     pub fn operation_names(&self) -> Vec<&'static str> {

@@ -26,6 +26,7 @@ pub struct Rehearsed {
     pub done: usize,
     /// Why another was not, if one failed.
     pub failure: Option<String>,
+    pub errors: Errors,
 }
 
 /// The first error of each operation, or `None` once it has had a regular response.
@@ -51,16 +52,6 @@ pub async fn rehearse(
     clients: Vec<Box<dyn Client>>,
     seed: u64,
 ) -> Result<Rehearsed, String> {
-    Ok(rehearse_with_errors(data_type, objects, clients, seed).await?.0)
-}
-
-/// [`Rehearsed`] is released, so it cannot have the errors as a field.
-pub async fn rehearse_with_errors(
-    data_type: &'static DataType,
-    objects: &Objects,
-    clients: Vec<Box<dyn Client>>,
-    seed: u64,
-) -> Result<(Rehearsed, Errors), String> {
     let recorded = Mutex::new(Recorded::default());
     let work = |(process, client)| work(data_type, objects, &recorded, process, client, seed);
     futures::future::try_join_all((0..).zip(clients).map(work)).await?;
@@ -69,7 +60,7 @@ pub async fn rehearse_with_errors(
     let initial = (data_type.beginning)();
     let options = Options { initial, ..Options::default() };
     let validity = data_type.checker().run(&history.finish(), &options).validity;
-    Ok((Rehearsed { validity, done, failure }, errors))
+    Ok(Rehearsed { validity, done, failure, errors })
 }
 
 async fn work(

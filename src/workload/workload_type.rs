@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Deref;
-use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 
 use async_trait::async_trait;
@@ -27,7 +26,7 @@ pub type Weights = BTreeMap<Function, u32>;
 /// The behaviour of a data type. The provided methods suit objects that are stored under keys, which is
 /// all that a [`Table`](super::Table) needs.
 #[async_trait(?Send)]
-pub trait WorkloadType: Sync + RefUnwindSafe {
+pub trait WorkloadType: Sync {
     /// The name, the operations and the checkers.
     fn info(&self) -> &'static DataType;
 

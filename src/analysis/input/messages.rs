@@ -1,4 +1,4 @@
-//! What released types and outputs hold only as text.
+//! What stored records and outputs hold only as text.
 
 /// The reason in the sentence of a verdict or of a stored summary: what follows the subject and its behaviour.
 pub fn verdict_reason(sentence: &str) -> &str {

@@ -153,7 +153,7 @@ impl fmt::Display for Doubt {
     }
 }
 
-/// The causes for the fields of [`RunData`](crate::run_data::RunData) with these names, whose released types are text.
+/// The causes for the fields of [`RunData`](crate::run_data::RunData) with these names, which are text.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Causes {
     pub incomplete: Option<Cause>,

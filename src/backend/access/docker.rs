@@ -10,12 +10,6 @@ use nix::unistd::Pid;
 pub use splitbrain_support::engine::RestartPolicy;
 use splitbrain_support::engine::{self, Engine, Inspected};
 
-/// The socket of the engine that `DOCKER_HOST` or the Docker context selects, or else the usual one of
-/// Docker or Podman. Docker's usual one if the selected engine is not on this host.
-pub fn default_socket() -> PathBuf {
-    engine::socket(None).unwrap_or_else(|_| engine::DOCKER_SOCKET.into())
-}
-
 /// A container that runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Container {

@@ -44,7 +44,7 @@ pub fn read(reader: &Reader, fields: &Fields, lasts: &str) -> Option<Timing> {
     let (from, lasts, rolling) = (time("from"), time(lasts), time("rolling"));
     let (when, until) = (trigger("when"), trigger("until"));
     let (from, lasts, rolling, when, until) = (from?, lasts?, rolling?, when?, until?);
-    Some(Timing::new(from, lasts, rolling).with_triggers(when, until))
+    Some(Timing { from, lasts, rolling, when, until, ..Timing::default() })
 }
 
 /// The position of each timing field that is present.

@@ -15,7 +15,7 @@ use splitbrain_store::{BADGE, JUNIT, RunFolder, SUMMARY, write_atomically};
 
 use crate::result::{TestResult, WithNotes, badge, junit};
 
-/// `summary.json`, which `run --json` prints too. The released [`Summary`] cannot grow.
+/// `summary.json`, which `run --json` prints too.
 #[derive(Serialize)]
 pub struct SummaryFile {
     #[serde(flatten)]

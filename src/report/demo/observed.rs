@@ -94,22 +94,6 @@ impl Observed {
             replicas_agree: replicas.filter(|_| is_replicated).and_then(|it| it.agree),
         }
     }
-
-    /// From the averages over all partitions, which is all that a released row has.
-    pub fn of_sides(sides: &[Side]) -> Observed {
-        let [majority, minority] = sides else { return Observed::default() };
-        let level = |share| match share {
-            None => Level::TooFew,
-            Some(AVAILABLE_AT_LEAST..) => Level::Available,
-            Some(..=UNAVAILABLE_AT_MOST) => Level::Unavailable,
-            Some(_) => Level::Partial,
-        };
-        Observed {
-            served_reads: Serving::of([[majority.reads, minority.reads].map(level)]),
-            served_writes: Serving::of([[majority.writes, minority.writes].map(level)]),
-            ..Observed::default()
-        }
-    }
 }
 
 /// Replicas that differ have no final values, so they cannot show that nothing was lost.

@@ -9,7 +9,7 @@ use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::history::Name;
 use splitbrain_targets::driver::Node;
 use splitbrain_workload::{
-    DataType, DriverTest, Heard, Keys, Objects, Transaction, WorkloadType, rehearse_with_errors,
+    DataType, DriverTest, Heard, Keys, Objects, Transaction, WorkloadType, rehearse,
 };
 use tokio::time::{Instant, sleep, timeout};
 
@@ -77,19 +77,19 @@ impl Subject<'_> {
             for _ in 0..CLIENTS {
                 clients.push(self.driver.connect_for(name, self.cluster, node).await?);
             }
-            rehearse_with_errors(data_type, &objects, clients, 0).await
+            rehearse(data_type, &objects, clients, 0).await
         });
         let wrong = |did: String| Wrong::of_driver(node, &did, data_type.promise());
         let rehearsed = rehearsed.await;
         self.keys.borrow_mut().entry(Some(name)).or_default().extend(used.try_iter());
-        let (rehearsed, errors) = match rehearsed {
+        let rehearsed = match rehearsed {
             Err(_) => {
                 return Err(wrong(format!("{CLIENTS} clients did not finish within {LIMIT:?}")));
             }
             Ok(rehearsed) => rehearsed.map_err(wrong)?,
         };
         // A set may be grow-only.
-        let mut required = errors.iter().filter(|(f, _)| f.as_str() != "remove");
+        let mut required = rehearsed.errors.iter().filter(|(f, _)| f.as_str() != "remove");
         if let Some((f, why)) = required.find_map(|(f, error)| Some((f, error.as_ref()?))) {
             return Err(wrong(format!("no {f} succeeded: {why}")));
         }

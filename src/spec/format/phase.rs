@@ -180,7 +180,7 @@ impl From<&NodeFault> for FaultSpec {
         let NodeFault { fault, nodes, mut options, drawn, from, lasts, rolling } = stored.clone();
         let target = options.take(SHAPE).map_or(FaultTarget::Nodes(nodes), FaultTarget::Links);
         let (when, until) = (options.take(WHEN), options.take(UNTIL));
-        let mut timing = Timing::new(from, lasts, rolling).with_triggers(when, until);
+        let mut timing = Timing { from, lasts, rolling, when, until, ..Timing::default() };
         timing.fixed_roles = options.take(FIXED_ROLES).unwrap_or(false);
         let is_partition = matches!(target, FaultTarget::Links(_));
         let mut spec = FaultSpec::on_nodes(&fault, Choice::All).with_target(target);

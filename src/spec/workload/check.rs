@@ -6,7 +6,7 @@ use splitbrain_checkers::transactions::{Level, Model as Isolation};
 use splitbrain_workload::{DataType, Properties};
 
 /// The checks that a workload can ask for.
-pub const CHECKS: [(&str, &str); 4] = [
+pub const CHECKS: [(&str, &str); 5] = [
     (
         "linearizable",
         "each key behaves like a single copy: operations take effect in real-time order",
@@ -18,13 +18,11 @@ pub const CHECKS: [(&str, &str); 4] = [
     ),
     ("available", "which nodes served reads and writes during partitions"),
     ("durable", "no acknowledged write is missing from the final reads"),
+    (
+        "eventual",
+        "after the faults all nodes agree, on values that were written; a write may lose to another",
+    ),
 ];
-
-/// [`CHECKS`], whose length is released, and the later ones.
-pub fn described_checks() -> impl Iterator<Item = (&'static str, &'static str)> {
-    let eventual = "after the faults all nodes agree, on values that were written; a write may lose to another";
-    CHECKS.into_iter().chain([(Check::EVENTUAL.as_str(), eventual)])
-}
 
 /// A check that the workload asks for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -8,7 +8,6 @@ mod restarts;
 mod unclaimed;
 
 use std::collections::BTreeMap;
-use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::{Arc, PoisonError, RwLock};
 
 pub(crate) use agent::own_program;
@@ -96,10 +95,6 @@ enum Role {
     /// See [`Keeper::guest`].
     Guest,
 }
-
-// The released type has these traits, which Tokio's mutex lacks. A panic cannot leave the map half updated.
-impl UnwindSafe for Keeper {}
-impl RefUnwindSafe for Keeper {}
 
 impl Keeper {
     /// Takes the machine. `owner` is one line that says who we are; it is unique.

@@ -94,9 +94,8 @@ pub fn coordinator(address: SocketAddr) -> Member {
         SocketAddr::V4(address) => address.ip().to_string(),
         SocketAddr::V6(address) => format!("[{}]", address.ip()),
     };
-    let mut member = Member::new("coordinator", Roles::VOTER, &host, Some(address.port()));
-    (member.is_supporting, member.is_shared) = (true, true);
-    member
+    let member = Member::new("coordinator", Roles::VOTER, &host, Some(address.port()));
+    Member { is_supporting: true, is_shared: true, ..member }
 }
 
 /// The programs or supporting nodes that should replace an isolated leader.

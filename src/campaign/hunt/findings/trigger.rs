@@ -55,7 +55,7 @@ impl Trigger {
         let mut trigger = Trigger::default();
         for fault in phases.iter().flat_map(PhaseSpec::faults) {
             trigger.classes.extend(FaultClass::of(fault));
-            let timing = Timing::default().with_triggers(fault.timing.when.clone(), None);
+            let timing = Timing { when: fault.timing.when.clone(), ..Timing::default() };
             let name = fault.clone().with_timing(timing).to_string();
             if !trigger.faults.contains(&name) {
                 trigger.faults.push(name);

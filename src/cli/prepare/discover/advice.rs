@@ -23,7 +23,7 @@ pub fn explain(obstacle: Obstacle, target: &TargetRef, listed: &TargetSpec) -> S
             endpoint(address)
         ),
         Obstacle::Refused { address, error } => {
-            // The released `Driver` trait has only text for an error, which may end in its own advice.
+            // The `Driver` trait has only text for an error, which may end in its own advice.
             let has_next_step = error.contains(". Give ") || error.contains(". Run `");
             let help = (!has_next_step).then(|| next_step(address, &error, target, listed));
             let shown = endpoint(address);

@@ -92,7 +92,7 @@ fn a_lost_quorum_takes_that_many_nodes_in_one_phase() {
     let is_safe = |schedule| damaged(&plan, schedule, Foresight::Complete).is_empty();
     assert!(is_safe("kill n1, stop n2, kill minority, kill one + pause all"));
     assert!(!is_safe("kill n1 + stop n2") && !is_safe("kill majority") && !is_safe("restart all"));
-    let timing = Timing::new(Duration::ZERO, Duration::ZERO, Duration::from_secs(5));
+    let timing = Timing { rolling: Duration::from_secs(5), ..Timing::default() };
     assert_eq!(plan.harms(&[&[fault("restart all").with_timing(timing)]], Foresight::Complete), []);
 }
 

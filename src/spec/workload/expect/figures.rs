@@ -90,7 +90,7 @@ pub fn may_conflict(function: &Function) -> bool {
     matches!(function.as_str(), "cas" | "txn" | "transfer" | "transaction")
 }
 
-/// Add new ones at the end: the first 15 are the released table.
+/// The metrics, in the order of `splitbrain list metrics`.
 pub const FIGURES: [Figure; 28] = [
     Figure {
         quantity: Quantity::Available,

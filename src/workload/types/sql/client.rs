@@ -147,7 +147,7 @@ impl Failure<'_> {
         match self.error.kind {
             ErrorKind::Conflict => Reply::Mismatch,
             ErrorKind::Server | ErrorKind::Connection => Reply::Fail(self.error.message),
-            _ => {
+            ErrorKind::Constraint | ErrorKind::Invalid | ErrorKind::MissingTable => {
                 let line = self.mistake().map(|it| format!(":{}", it.line)).unwrap_or_default();
                 Reply::Fail(format!("{SQL_ERROR}{file}{line}: {}", self.error.message))
             }

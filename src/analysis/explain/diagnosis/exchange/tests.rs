@@ -45,8 +45,7 @@ fn a_partition_is_blamed_only_for_its_own_links_and_time() {
         (Time(0), "n0", false, None, Delivery::Lost),
         (during, "n2", false, Some(during), Delivery::Unknown),
     ] {
-        let mut trace = Trace::default();
-        trace.stopped = stopped;
+        let trace = Trace { stopped, ..Trace::default() };
         assert_eq!(delivery(&message(sent, dest, "{}", arrives), &trace, &windows, &ids), expected);
     }
 }
