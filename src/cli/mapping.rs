@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use serde::de::{DeserializeOwned, IntoDeserializer, value};
 use splitbrain_checkers::format::{EventType, Mapping, Order, Status};
+use splitbrain_containers::variables::read_text;
 use splitbrain_support::document::does_not_parse;
 use splitbrain_support::document::mistakes::Mistake;
 use splitbrain_support::document::source::Source;
-use splitbrain_support::variables::read_text;
 
 const HEADING: &str = "Reading the history";
 

@@ -12,9 +12,9 @@ use base64::engine::general_purpose::STANDARD;
 use nix::sys::memfd::{MFdFlags, memfd_create};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use splitbrain_containers::kube::objects::Secret;
+use splitbrain_containers::kube::{self, Cluster, Kubectl};
 use splitbrain_spec::PodSite;
-use splitbrain_support::kube::objects::Secret;
-use splitbrain_support::kube::{self, Cluster, Kubectl};
 
 /// The fields of `tls` that name a PEM file.
 pub const PEM_FILES: [&str; 3] = ["ca", "cert", "key"];

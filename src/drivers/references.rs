@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use splitbrain_checkers::history::Name;
+use splitbrain_containers::variables::{Values, host_path, words};
 use splitbrain_spec::{
     ContainerSpec, Hook, Mount, MountOptions, MountSource, ServerSpec, Site, TargetSpec,
 };
 use splitbrain_support::secrets::{Grade, Secrets, is_random};
-use splitbrain_support::variables::{Values, host_path, words};
 
 use crate::password;
 
@@ -183,8 +183,8 @@ fn expand(server: &mut ServerSpec, secrets: &mut Secrets) -> Result<(), String> 
 
 #[cfg(test)]
 mod tests {
+    use splitbrain_containers::variables::{EnvFile, Origin, References};
     use splitbrain_spec::sample;
-    use splitbrain_support::variables::{EnvFile, Origin, References};
 
     use super::*;
 

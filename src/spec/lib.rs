@@ -49,6 +49,7 @@ pub use overrides::{ConsentFlags, FailoverFlags, Override, Overrides};
 pub use replay::repeat_recorded;
 pub use request::{RunRequest, TargetRef, TargetSource, quoted};
 pub use run::RunSpec;
+pub use splitbrain_containers::healthcheck::Healthcheck;
 pub use splitbrain_faults::kinds::partition::shape::Partition;
 pub use splitbrain_faults::recipe::{Configuration, Process, Ready, ReadyProbe, ServerSpec};
 pub use splitbrain_faults::{
@@ -57,7 +58,6 @@ pub use splitbrain_faults::{
 pub use splitbrain_sandbox::image::spec::{
     ContainerSpec, Hook, ImageRef, ImageSource, Mount, MountOptions, MountSource, Tmpfs,
 };
-pub use splitbrain_support::healthcheck::Healthcheck;
 pub use splitbrain_workload::native_types::{NativeType, NativeTypes};
 pub use workload::WorkloadSpec;
 pub use workload::check::{CHECKS, Check};

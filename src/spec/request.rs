@@ -3,8 +3,8 @@
 use std::fmt;
 use std::path::Path;
 
+use splitbrain_containers::variables::words;
 use splitbrain_support::names::{aliases, canonical};
-use splitbrain_support::variables::words;
 
 use super::built_in::TARGETS;
 use super::cluster::url::{ConnectionUrl, variable};

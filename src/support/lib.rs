@@ -14,12 +14,9 @@ pub mod cpu;
 pub mod deferred_signals;
 pub mod document;
 pub mod duration;
-pub mod engine;
 pub mod error;
 pub mod exit;
-pub mod healthcheck;
 pub mod heartbeat;
-pub mod kube;
 pub mod logging;
 pub mod memory;
 pub mod moves;
@@ -36,4 +33,3 @@ pub mod text;
 #[cfg(test)]
 #[path = "../../tests/shared/tier.rs"]
 mod tier;
-pub mod variables;

@@ -8,9 +8,22 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The internal crates. Each may use only those before it.
-const CRATES: [&str; 14] = [
-    "support", "sandbox", "faults", "workload", "spec", "drivers", "install", "plan", "store",
-    "backend", "analysis", "report", "run", "campaign",
+const CRATES: [&str; 15] = [
+    "support",
+    "containers",
+    "sandbox",
+    "faults",
+    "workload",
+    "spec",
+    "drivers",
+    "install",
+    "plan",
+    "store",
+    "backend",
+    "analysis",
+    "report",
+    "run",
+    "campaign",
 ];
 
 fn root() -> PathBuf {

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 use nix::sys::signal::kill;
 use nix::unistd::Pid;
-pub use splitbrain_support::engine::RestartPolicy;
-use splitbrain_support::engine::{self, Engine, Inspected};
+pub use splitbrain_containers::engine::RestartPolicy;
+use splitbrain_containers::engine::{self, Engine, Inspected};
 
 /// A container that runs.
 #[derive(Debug, Clone, PartialEq, Eq)]

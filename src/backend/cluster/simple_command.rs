@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use splitbrain_containers::variables::interpolate::{Lookup, expand};
 use splitbrain_spec::quoted;
-use splitbrain_support::variables::interpolate::{Lookup, expand};
 
 struct Environment<'a>(&'a BTreeMap<String, String>);
 

@@ -5,6 +5,7 @@ use std::env;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, anyhow, ensure};
+use splitbrain_containers::variables::{PROJECT_NAME, host_path};
 use splitbrain_plan::maelstrom::settings_for_file;
 use splitbrain_plan::{Registry, extended_files, target_fields, workload_yaml};
 use splitbrain_spec::command::UserCommand;
@@ -13,7 +14,6 @@ use splitbrain_spec::{RunRequest, RunSpec, TargetRef, TargetSource, WorkloadSpec
 use splitbrain_support::document;
 use splitbrain_support::document::source::Source;
 use splitbrain_support::secrets::has_private_key;
-use splitbrain_support::variables::{PROJECT_NAME, host_path};
 use splitbrain_targets::http::proto_files;
 
 use super::encoding::decode;

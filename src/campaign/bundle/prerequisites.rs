@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use std::{env, fmt, fs};
 
 use anyhow::{Error, Result};
+use splitbrain_containers::variables::{Origin, host_path};
 use splitbrain_drivers::password;
 use splitbrain_install as install;
 use splitbrain_sandbox::image::spec::{ContainerSpec, ImageSource, MountSource};
 use splitbrain_spec::RunSpec;
 use splitbrain_support::secrets::is_secret_name;
 use splitbrain_support::text;
-use splitbrain_support::variables::{Origin, host_path};
 
 use super::encoding::{Encoding, decode};
 use super::files::{File, Files, Root, mode_of};

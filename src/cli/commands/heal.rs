@@ -13,10 +13,10 @@ use splitbrain_backend::attach::{
     clear_marks, mend_host, open_machines, restore, start_containers,
 };
 use splitbrain_backend::sweeper;
+use splitbrain_containers::engine;
 use splitbrain_plan::{Registry, load_target_spec, project_containers};
 use splitbrain_sandbox::heal_memory_groups;
 use splitbrain_spec::TargetSpec;
-use splitbrain_support::engine;
 use splitbrain_support::exit::Exit;
 use tokio::runtime::Runtime;
 

@@ -9,13 +9,14 @@ use std::io::{self, IsTerminal};
 
 use splitbrain_backend::attach::{self, discovery};
 use splitbrain_checkers::history::Name;
+use splitbrain_containers::engine;
 use splitbrain_drivers as drivers;
 use splitbrain_faults::{FaultSpec, NodeState, Timing};
 use splitbrain_plan::{outlook, plan_file, stopped_containers};
 use splitbrain_spec::{Clients, NodeSpec, PhaseSpec, RunSpec, Site, Survey, TargetSource, quoted};
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::{say, warn, wrap_beside};
-use splitbrain_support::{duration, engine, text};
+use splitbrain_support::{duration, text};
 use tokio::runtime::Runtime;
 
 use crate::cli::commands::{refuse, runtime};

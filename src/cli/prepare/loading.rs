@@ -7,6 +7,7 @@ use std::path::Path;
 use splitbrain_backend::access::docker;
 use splitbrain_backend::attach;
 use splitbrain_campaign::recorded::stored_plan;
+use splitbrain_containers::engine;
 use splitbrain_injectors::{clock, disk};
 use splitbrain_install::{for_this_host, is_satisfied};
 use splitbrain_plan::{Mistakes, Planner, Registry, load_recipe_needs, load_target_spec};
@@ -15,7 +16,6 @@ use splitbrain_spec::cluster::versions::Build;
 use splitbrain_spec::{
     Need, RunRequest, RunSpec, TargetRef, TargetSpec, Tolerance, built_in, quoted,
 };
-use splitbrain_support::engine;
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::{Screen, concealed, inform};
 

@@ -12,12 +12,12 @@ use std::path::{Path, PathBuf};
 
 pub use port::{Port, separate_addresses};
 use splitbrain_checkers::history::Name;
+use splitbrain_containers::variables::join_or_home;
 use splitbrain_spec::{Awaited, Deployment, NetworkSpec, NodeRole, ServerSpec};
 use splitbrain_support::document::mistakes::Mistake;
 use splitbrain_support::document::source::Place;
 use splitbrain_support::document::{Entry, Kind, Node};
 use splitbrain_support::names::instead_of;
-use splitbrain_support::variables::join_or_home;
 
 use super::compose::{self, Request, Selection};
 use super::layer::Layer;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use nix::sys::signal::Signal;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
-use splitbrain_support::healthcheck::{self, Healthcheck};
+use splitbrain_containers::healthcheck::{self, Healthcheck};
 
 use super::spec::ContainerSpec;
 

@@ -10,7 +10,7 @@ use std::process::{Command, Output, Stdio};
 
 use reqwest::StatusCode;
 use serde_json::Value;
-use splitbrain_support::engine::{Engine, block_on, socket};
+use splitbrain_containers::engine::{Engine, block_on, socket};
 use splitbrain_support::text::root_cause;
 use splitbrain_targets::http::client_builder;
 

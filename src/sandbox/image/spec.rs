@@ -6,8 +6,8 @@ use std::time::Duration;
 use std::{fmt, ops};
 
 use serde::{Deserialize, Serialize};
-use splitbrain_support::healthcheck::Healthcheck;
-use splitbrain_support::variables::{InlineFile, References};
+use splitbrain_containers::healthcheck::Healthcheck;
+use splitbrain_containers::variables::{InlineFile, References};
 
 use super::Ulimit;
 

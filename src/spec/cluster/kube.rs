@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 
 use clap::Args;
 use serde::{Deserialize, Serialize};
+use splitbrain_containers::kube::Cluster;
+use splitbrain_containers::kube::operators::CustomResource;
 use splitbrain_faults::{Fault, NodeState};
-use splitbrain_support::kube::Cluster;
-use splitbrain_support::kube::operators::CustomResource;
 
 use crate::RunSpec;
 

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use clap::{Args, Command, FromArgMatches};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use splitbrain_containers::variables::words;
 use splitbrain_faults::format::is_default;
-use splitbrain_support::variables::words;
 
 use crate::{PodSelection, RunRequest, TargetRef, TargetSource};
 

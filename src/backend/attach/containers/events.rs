@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use splitbrain_support::engine::{Engine, Event, Timestamp};
+use splitbrain_containers::engine::{Engine, Event, Timestamp};
 use tokio::sync::watch;
 use tokio::time::timeout;
 

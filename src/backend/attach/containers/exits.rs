@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use splitbrain_checkers::history::{Name, Time};
+use splitbrain_containers::engine::{Event, Inspected};
 use splitbrain_store::processes::{ExitStatus, Observed, Oom, Requester};
-use splitbrain_support::engine::{Event, Inspected};
 use splitbrain_support::screen::say;
 
 use super::events::{DIE, KILL, OOM, RESTART};

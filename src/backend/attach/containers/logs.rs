@@ -4,9 +4,9 @@ use std::io;
 use std::sync::{Arc, PoisonError, RwLockReadGuard};
 
 use async_trait::async_trait;
+use splitbrain_containers::engine::{Inspected, Timestamp};
 use splitbrain_drivers::password;
 use splitbrain_spec::TargetSpec;
-use splitbrain_support::engine::{Inspected, Timestamp};
 use splitbrain_support::secrets::{Secrets, names_secret_file};
 
 use super::{Container, Containers, Recording};

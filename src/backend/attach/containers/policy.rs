@@ -1,8 +1,8 @@
 //! The restart policies and labels of containers, for the monitor.
 
 use futures::future::join_all;
+use splitbrain_containers::engine::Inspected;
 use splitbrain_spec::{Deployment, Labels, RestartPolicy, STABLE_UPTIME};
-use splitbrain_support::engine::Inspected;
 use splitbrain_support::netns;
 
 use super::{Container, Containers};

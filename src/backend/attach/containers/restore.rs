@@ -4,8 +4,8 @@
 use std::path::Path;
 use std::time::Duration;
 
+use splitbrain_containers::engine::{Engine, Inspected};
 use splitbrain_spec::TargetSpec;
-use splitbrain_support::engine::{Engine, Inspected};
 use splitbrain_support::moves::Moves;
 
 use super::Project;

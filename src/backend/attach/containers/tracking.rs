@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::try_join_all;
-use splitbrain_support::engine::{Endpoint, Listed};
+use splitbrain_containers::engine::{Endpoint, Listed};
 use splitbrain_support::moves::Moves;
 use splitbrain_support::netns;
 

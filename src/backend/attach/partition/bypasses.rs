@@ -13,11 +13,11 @@ use std::net::{IpAddr, SocketAddr};
 use futures::future::try_join_all;
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::verdict::Bypass;
+use splitbrain_containers::engine::{self, Engine, Listed};
 use splitbrain_faults::Network;
 use splitbrain_spec::{NodeSpec, Nodes, Site, TargetSpec};
 use splitbrain_store::RunFolder;
 use splitbrain_support::clock::Clock;
-use splitbrain_support::engine::{self, Engine, Listed};
 use splitbrain_support::moves::Moves;
 use splitbrain_support::netns::{self, is_own};
 

@@ -3,8 +3,8 @@
 
 use std::borrow::Borrow;
 
+use splitbrain_containers::engine::{self, Engine, Listed};
 use splitbrain_spec::{NodeSpec, Site};
-use splitbrain_support::engine::{self, Engine, Listed};
 
 /// Why a network fault that ends now may have been bypassed. `None` unless the nodes are a project.
 pub async fn doubt(nodes: &[NodeSpec]) -> Option<String> {

@@ -13,9 +13,9 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use serde_json::{Value, json};
+use splitbrain_containers::kube::objects::{EphemeralContainer, Pod};
+use splitbrain_containers::kube::{KubeError, Kubectl};
 use splitbrain_spec::{NodeSpec, PodSite};
-use splitbrain_support::kube::objects::{EphemeralContainer, Pod};
-use splitbrain_support::kube::{KubeError, Kubectl};
 use tokio::sync::OnceCell;
 use tokio::time::{Instant, sleep};
 

@@ -8,10 +8,10 @@ use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures::future::join_all;
+use splitbrain_containers::kube::objects::Pod;
+use splitbrain_containers::kube::{KubeError, Kubectl};
 use splitbrain_drivers::relays;
 use splitbrain_spec::{NodeSpec, PodSite, TargetSpec};
-use splitbrain_support::kube::objects::Pod;
-use splitbrain_support::kube::{KubeError, Kubectl};
 use splitbrain_support::moves::Moves;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};

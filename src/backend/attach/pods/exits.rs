@@ -5,9 +5,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use splitbrain_containers::kube::objects::{Container, Event, List, Terminated};
 use splitbrain_spec::{Deployment, Labels, NodeRole, RestartPolicy};
 use splitbrain_store::processes::{ExitStatus, Observed, Oom, Requester};
-use splitbrain_support::kube::objects::{Container, Event, List, Terminated};
 use splitbrain_support::screen::say;
 
 use super::{Member, Pause, Pods, State};

@@ -6,8 +6,8 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use serde::Deserialize;
-use splitbrain_support::kube::objects::{Pod, Service};
-use splitbrain_support::kube::{KubeError, Kubectl};
+use splitbrain_containers::kube::objects::{Pod, Service};
+use splitbrain_containers::kube::{KubeError, Kubectl};
 use tokio::io::AsyncBufReadExt;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};

@@ -7,9 +7,9 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
+use splitbrain_containers::kube::objects::{Pod, Protocol, ipv4};
 use splitbrain_faults::kinds::partition::ruleset::Ruleset;
 use splitbrain_spec::API_SERVER;
-use splitbrain_support::kube::objects::{Pod, Protocol, ipv4};
 
 use super::Pods;
 use super::inventory::Inventory;

@@ -6,7 +6,7 @@ use std::net::{IpAddr, SocketAddrV4};
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
-use splitbrain_support::kube::objects::{Port, Protocol, ipv4};
+use splitbrain_containers::kube::objects::{Port, Protocol, ipv4};
 use tokio::time::timeout;
 
 use super::{Member, Pods};

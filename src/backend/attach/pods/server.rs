@@ -8,9 +8,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::future::try_join_all;
 use splitbrain_checkers::history::{Name, Time};
+use splitbrain_containers::kube::objects::Container;
 use splitbrain_faults::{Fault, NodeState, Server, StillDown};
 use splitbrain_spec::{NodeRole, NodeSpec, RunSpec};
-use splitbrain_support::kube::objects::Container;
 use tokio::sync::MutexGuard;
 use tokio::time::{Instant, timeout};
 

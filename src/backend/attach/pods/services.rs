@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-use splitbrain_support::kube::objects::dns_names;
+use splitbrain_containers::kube::objects::dns_names;
 use splitbrain_targets::containers::set_virtual_hosts;
 
 use super::Member;

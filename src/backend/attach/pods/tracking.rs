@@ -9,7 +9,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use splitbrain_support::kube::objects::{ContainerStatus, Pod};
+use splitbrain_containers::kube::objects::{ContainerStatus, Pod};
 use splitbrain_support::moves::Moves;
 use tokio::time::timeout;
 

@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 
 use futures::future::join_all;
+use splitbrain_containers::kube::objects::{Phase, Pod};
+use splitbrain_containers::kube::{KubeError, Kubectl, permissions};
 use splitbrain_drivers::kube_secret;
 use splitbrain_faults::FaultSpec;
 use splitbrain_spec::{ApiServerSite, NodeSpec, Nodes, PodSite, RunSpec, TargetSpec};
-use splitbrain_support::kube::objects::{Phase, Pod};
-use splitbrain_support::kube::{KubeError, Kubectl, permissions};
 
 use crate::attach::pods::agent_container;
 use crate::doctor::{Check, Status};

@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use serde_json::{from_value, json};
 use splitbrain_campaign::hunt::{Case, Observation, families};
 use splitbrain_checkers::history::Time;
+use splitbrain_containers::variables::words;
 use splitbrain_faults::{Call, FaultSpec, TriggerEvent};
 use splitbrain_plan::{load_with_command, plan_file};
 use splitbrain_spec::command::UserCommand;
 use splitbrain_spec::{Check, PhaseSpec, RunRequest};
 use splitbrain_store::CrashPoint;
-use splitbrain_support::variables::words;
 
 use super::*;
 use crate::cli::prepare::loading;

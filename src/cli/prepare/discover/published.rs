@@ -5,8 +5,8 @@ use std::net::{IpAddr, SocketAddrV4};
 
 use splitbrain_backend::attach::discovery;
 use splitbrain_checkers::history::Name;
+use splitbrain_containers::engine::{self, Engine, Listed};
 use splitbrain_spec::{NodeSpec, TargetRef, TargetSource, TargetSpec};
-use splitbrain_support::engine::{self, Engine, Listed};
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::inform;
 use splitbrain_support::{netns, text};

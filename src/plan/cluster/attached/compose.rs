@@ -12,8 +12,8 @@ use std::path::{Path, PathBuf};
 
 use container::Container;
 pub use select::DriverPort;
+use splitbrain_containers::engine::{self, Engine, Listed};
 use splitbrain_spec::{NodeSpec, RunSpec, TargetSource};
-use splitbrain_support::engine::{self, Engine, Listed};
 
 use super::Rejection;
 use crate::cluster::storage::{Candidate, Storage};

@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use splitbrain_containers::variables::interpolate::Lookup;
+use splitbrain_containers::variables::{EnvFile, References, words};
 use splitbrain_spec::{ContainerSpec, Healthcheck, ImageRef, ImageSource, ServerSpec, quoted};
-use splitbrain_support::variables::interpolate::Lookup;
-use splitbrain_support::variables::{EnvFile, References, words};
 
 use super::decoder::Decoder;
 use super::mounts::{self, Mounts};

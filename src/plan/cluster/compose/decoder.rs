@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use splitbrain_containers::variables;
+use splitbrain_containers::variables::{Origin, Values, interpolate};
 use splitbrain_support::document::mistakes::Mistake;
 use splitbrain_support::document::source::Place;
+use splitbrain_support::duration;
 use splitbrain_support::names::instead_of;
-use splitbrain_support::variables::{Origin, Values, interpolate};
-use splitbrain_support::{duration, variables};
 
 use super::scalar;
 use super::tree::{Data, Field, Form, Value};

@@ -3,8 +3,8 @@
 use std::env;
 use std::path::{self, Path, PathBuf};
 
-use splitbrain_support::variables::interpolate::Lookup;
-use splitbrain_support::variables::{EnvFile, Origin};
+use splitbrain_containers::variables::interpolate::Lookup;
+use splitbrain_containers::variables::{EnvFile, Origin};
 
 use super::decoder::Warnings;
 

@@ -7,9 +7,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::{mem, slice};
 
+use splitbrain_containers::variables::{EnvFile, Include, Scope, interpolate, read_text};
 use splitbrain_support::document::source::{Place, Source};
 use splitbrain_support::names::instead_of;
-use splitbrain_support::variables::{EnvFile, Include, Scope, interpolate, read_text};
 
 use super::decoder::Decoder;
 use super::files::{absolute, default_env_file, parent, real};

@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 use std::mem;
 
-use splitbrain_support::variables::Values;
+use splitbrain_containers::variables::Values;
 
 use super::decoder::Decoder;
 use super::tree::{Data, Field, Form, Value};

@@ -5,9 +5,9 @@ use std::fs;
 use std::os::unix::fs::FileTypeExt;
 use std::path::{Path, PathBuf};
 
+use splitbrain_containers::variables::{InlineFile, host_path, interpolate};
 use splitbrain_sandbox::container::is_plain_device;
 use splitbrain_spec::{Mount, MountOptions, MountSource};
-use splitbrain_support::variables::{InlineFile, host_path, interpolate};
 
 use super::decoder::{Decoder, Warnings};
 use super::keys::WAY_OUT;

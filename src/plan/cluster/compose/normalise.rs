@@ -1,7 +1,7 @@
 //! Gives each key of a service one syntax, so that files can be merged and readers have one case.
 
-use splitbrain_support::variables::Values;
-use splitbrain_support::variables::interpolate::{escape, split};
+use splitbrain_containers::variables::Values;
+use splitbrain_containers::variables::interpolate::{escape, split};
 
 use super::scalar;
 use super::tree::{Data, Field, Form, Value};

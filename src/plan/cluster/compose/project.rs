@@ -2,11 +2,11 @@
 
 use std::path::PathBuf;
 
+use splitbrain_containers::variables::PROJECT_NAME;
+use splitbrain_containers::variables::interpolate::Lookup;
 use splitbrain_support::document::mistakes::Mistake;
 use splitbrain_support::document::source::Place;
 use splitbrain_support::names::instead_of;
-use splitbrain_support::variables::PROJECT_NAME;
-use splitbrain_support::variables::interpolate::Lookup;
 
 use super::decoder::{Decoder, Warnings};
 use super::files::{Selection, absolute, real};

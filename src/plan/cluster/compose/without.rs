@@ -1,9 +1,9 @@
 //! Leaves out services before they are read, so that their unsupported keys are no errors.
 
+use splitbrain_containers::variables::Values;
 use splitbrain_spec::Labels;
 use splitbrain_support::document::source::Place;
 use splitbrain_support::names::instead_of;
-use splitbrain_support::variables::Values;
 
 use super::project::Project;
 use super::tree::{Data, Field, Value};

@@ -11,13 +11,13 @@ use std::sync::Arc;
 use std::{env, fs};
 
 use serde_json::Value;
+use splitbrain_containers::variables::host_path;
 use splitbrain_spec::config::syntax::{Statement, Syntax, split_version, tree};
 use splitbrain_spec::config::{Omission, Omitted, ServerFile, ServerInput, ServerOption};
 use splitbrain_support::document::encoding;
 use splitbrain_support::document::mistakes::Mistake;
 use splitbrain_support::document::redact::{only_first_word, only_name};
 use splitbrain_support::document::source::{Place, Source};
-use splitbrain_support::variables::host_path;
 
 use super::dialects;
 use super::errors::{check_listed, check_name, check_value, misspelled_login};

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
+use splitbrain_containers::engine::{Inspected, Listed};
 use splitbrain_spec::Labels;
-use splitbrain_support::engine::{Inspected, Listed};
 use splitbrain_support::{netns, process};
 
 use crate::cluster::naming;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use splitbrain_support::engine::Listed;
+use splitbrain_containers::engine::Listed;
 
 use super::Rejection;
 use crate::cluster::compose::DEFAULT_NAMES;

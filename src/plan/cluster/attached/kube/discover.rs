@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use futures::future::join_all;
+use splitbrain_containers::kube::objects::{EndpointSlice, Pod, Service, Workload};
+use splitbrain_containers::kube::operators::CustomResource;
+use splitbrain_containers::kube::{self, Cluster, KubeError, Kubectl, permissions};
 use splitbrain_spec::PodSelection;
-use splitbrain_support::kube::objects::{EndpointSlice, Pod, Service, Workload};
-use splitbrain_support::kube::operators::CustomResource;
-use splitbrain_support::kube::{self, Cluster, KubeError, Kubectl, permissions};
 use splitbrain_support::names::instead_of;
 
 use super::Rejection;

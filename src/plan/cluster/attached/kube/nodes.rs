@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
+use splitbrain_containers::kube::objects::{Container, Pod, Protocol, dns_names, ipv4};
+use splitbrain_containers::kube::operators::CustomResource;
 use splitbrain_faults::{Network, is_keyword};
 use splitbrain_spec::{
     AGENT_IMAGE, API_SERVER, ApiServerSite, NodeRole, NodeSpec, PodSelection, PodSite, Service,
     Site, Undeletable,
 };
-use splitbrain_support::kube::objects::{Container, Pod, Protocol, dns_names, ipv4};
-use splitbrain_support::kube::operators::CustomResource;
 
 use super::Rejection;
 use super::discover::{Discovery, Group};

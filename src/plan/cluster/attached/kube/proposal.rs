@@ -7,10 +7,10 @@
 
 use std::collections::BTreeSet;
 
+use splitbrain_containers::kube::objects::Pod;
+use splitbrain_containers::kube::operators::CustomResource;
+use splitbrain_containers::kube::{self, Kubectl};
 use splitbrain_spec::PodSelection;
-use splitbrain_support::kube::objects::Pod;
-use splitbrain_support::kube::operators::CustomResource;
-use splitbrain_support::kube::{self, Kubectl};
 
 use super::Rejection;
 use super::discover::{Discovery, Group, is_selected};

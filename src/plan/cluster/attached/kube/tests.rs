@@ -1,10 +1,10 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
+use splitbrain_containers::kube::Cluster;
+use splitbrain_containers::kube::objects::{LabelSelector, Pod};
+use splitbrain_containers::kube::operators::CustomResource;
 use splitbrain_faults::Network;
 use splitbrain_spec::{Nodes, Partition, PodSelection, RunRequest, RunSpec, Site, Undeletable};
-use splitbrain_support::kube::Cluster;
-use splitbrain_support::kube::objects::{LabelSelector, Pod};
-use splitbrain_support::kube::operators::CustomResource;
 
 use super::discover::{Discovery, Group, is_selected, selectors};
 use super::nodes::build;

@@ -9,7 +9,7 @@ use chrono::{DateTime, Utc};
 use serde::{Deserialize, Deserializer};
 
 use crate::healthcheck::{self, Healthcheck};
-use crate::secrets::Secrets;
+use splitbrain_support::secrets::Secrets;
 
 /// One container, running or not.
 #[derive(Debug, Clone, Deserialize)]

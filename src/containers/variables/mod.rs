@@ -16,7 +16,7 @@ use dotenv::Layered;
 use interpolate::Lookup;
 use serde::{Deserialize, Serialize};
 
-use crate::document::encoding::decode;
+use splitbrain_support::document::encoding::decode;
 
 /// Always among [`Origin::fixed`].
 pub const PROJECT_NAME: &str = "COMPOSE_PROJECT_NAME";
