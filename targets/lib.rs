@@ -1,5 +1,7 @@
 //! Database drivers and cluster recipes for splitbrain, a fault injection harness for distributed systems.
 //!
+//! This crate is internal to splitbrain, and has no stable API.
+//!
 //! A *driver* executes operations against a database and reports each outcome as ok, mismatch, failed or
 //! indeterminate. Start at [`driver`] to write one. The [`http`] driver is configured in YAML, and the
 //! [`external`] driver runs a program in any language.
