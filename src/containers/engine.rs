@@ -16,13 +16,13 @@ use reqwest::{Client, Method, Response, StatusCode};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-pub use socket::{DOCKER_SOCKET, socket};
+pub use socket::socket;
 use splitbrain_targets::http::client_builder;
 pub use streams::Event;
 use tokio::net::UnixStream;
 use tokio::sync::OnceCell;
 
-use super::text::root_cause;
+use splitbrain_support::text::root_cause;
 
 /// How long an engine may take to respond.
 const PATIENCE: Duration = Duration::from_secs(10);

@@ -58,17 +58,12 @@ pub use output::schema::validator::violations;
 pub use output::workload_file::{in_yaml, name_drawn_nodes, target_fields, workload_yaml};
 pub use output::{outlook, plan_file, stored_secrets, summary};
 pub use registry::{Able, CheckSection, FindContainer, Registry, SectionMistake};
-pub use splitbrain_faults::kinds::partition::shape::dealt;
 pub use splitbrain_spec::built_in::{
     AUDIT_PREFIX, EVERY_NODE, OWN_TARGETS, WORKLOADS, for_any_target, is_listed,
 };
 pub use splitbrain_spec::request::command;
-pub use splitbrain_spec::{
-    Behaviour, CHECKS, Check, Clients, CondaPackage, GoModule, MavenArtifacts, NpmPackage,
-    Partition, Process, Ready, ReadyProbe, SshHost, word,
-};
+pub use splitbrain_spec::{Partition, word};
 pub use splitbrain_support::document::mistakes::{Mistake, Mistakes};
-pub use splitbrain_support::document::source::{Place, Source};
 pub use splitbrain_support::names::nearest;
 pub use workload::adapt::partition_length;
 pub use workload::expectations::add_expectations;

@@ -14,7 +14,7 @@ use splitbrain_checkers::partition::{Link, Partition, Proof};
 use splitbrain_injectors::links::Quality;
 use splitbrain_plan as plan;
 use splitbrain_sandbox::{
-    self, Inside, LinkEvent, LinkState, Network, Prober, Running, SandboxLinks, Side,
+    self as sandbox, Inside, LinkEvent, LinkState, Network, Prober, Running, SandboxLinks, Side,
     system_program,
 };
 use splitbrain_support::clock::Clock;
@@ -242,10 +242,15 @@ fn slow_links(inside: &Inside) {
     let ms = Duration::from_millis;
     let far = Quality { delay: ms(80), jitter: ms(2), loss: 0.05, ..Quality::default() };
     let link = |from: &str, to: &str| Link { from: from.into(), to: to.into() };
-    let both = [link("n1", "n2"), link("n2", "n1")].map(|link| (link, far.clone()));
-    let worse = links.worsen(both.to_vec()).unwrap();
+    let both = [link("n1", "n2"), link("n2", "n1")].map(|link| (link, far.clone().into()));
+    let heal = |fault| {
+        let observed = links.heal(fault).unwrap();
+        assert!(observed.doubt.is_none(), "{:?}", observed.doubt);
+        Vec::from_iter(observed.links.into_iter().map(|link| link.seen))
+    };
+    let worse = links.inject(both.to_vec()).unwrap();
     thread::sleep(ms(1_000));
-    let later = links.worsen(vec![(link("n1", "n2"), far)]).unwrap();
+    let later = links.inject(vec![(link("n1", "n2"), far.into())]).unwrap();
     thread::sleep(ms(500));
     let flapped = stage.events.lock().unwrap().iter().any(|event| event.link == LinkState::Down);
     assert!(!flapped, "a slow link is not down: {:?}", stage.events.lock().unwrap());
@@ -253,9 +258,9 @@ fn slow_links(inside: &Inside) {
     for node in ["n1", "n3"] {
         confirmed(&stage.cut(&[plan::Partition::IsolateNode(node.into())], || ()));
     }
-    let [twice] = &links.mend(later).unwrap()[..] else { panic!("one link") };
+    let [twice] = &heal(later)[..] else { panic!("one link") };
     assert!((ms(150)..ms(180)).contains(&twice.one_way.unwrap()), "{twice:?}");
-    let seen = links.mend(worse).unwrap();
+    let seen = heal(worse);
     assert!(seen.len() == 2 && (ms(75)..ms(90)).contains(&seen[1].one_way.unwrap()), "{seen:?}");
     assert!(seen.iter().all(|link| link.probes_lost > 0 && link.counted.lost > 0), "{seen:?}");
     // Nothing of it stays.

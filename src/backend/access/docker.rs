@@ -2,13 +2,13 @@
 //! socket. Docker and podman speak the same.
 
 use std::net::{IpAddr, Ipv4Addr};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use nix::errno::Errno;
 use nix::sys::signal::kill;
 use nix::unistd::Pid;
 pub use splitbrain_containers::engine::RestartPolicy;
-use splitbrain_containers::engine::{self, Engine, Inspected};
+use splitbrain_containers::engine::{Engine, Inspected};
 
 /// A container that runs.
 #[derive(Debug, Clone, PartialEq, Eq)]

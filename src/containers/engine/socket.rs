@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use splitbrain_support::netns::is_own;
 
-pub const DOCKER_SOCKET: &str = "/var/run/docker.sock";
+const DOCKER_SOCKET: &str = "/var/run/docker.sock";
 const PODMAN_SOCKET: &str = "/run/podman/podman.sock";
 
 /// `named` if the target file names a socket. Otherwise the one that the environment selects, or the first

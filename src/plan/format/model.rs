@@ -155,11 +155,6 @@ impl Workload {
         self.phases.iter().flat_map(Phase::faults)
     }
 
-    /// Whether `durable` is a default check: clients store data, and a `settle` phase reads what is left.
-    pub fn is_durable_by_default(&self) -> bool {
-        let workload = WorkloadSpec::from(self);
-        workload.stores_data() && workload.phases.iter().any(|it| it.is_settle())
-    }
 
     /// Whether a fault kills or stops a node or cuts its power.
     pub fn ends_nodes(&self) -> bool {

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_analysis::{Side, Summary};
-use splitbrain_checkers::availability::wilson::{AVAILABLE_AT_LEAST, UNAVAILABLE_AT_MOST};
+use splitbrain_analysis::Summary;
 use splitbrain_checkers::availability::{Availability, Class, Level, Period};
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;

@@ -93,6 +93,13 @@ impl Counterexample<'_> {
             names.collect::<Vec<_>>().join(", "),
         )
     }
+
+    /// The kinds of its arrows, for the legend.
+    pub fn relations(&self) -> Vec<Relation> {
+        let arrows = &self.witness.arrows;
+        let is_drawn = |relation: &Relation| arrows.iter().any(|it| it.relation == *relation);
+        Relation::ALL.into_iter().filter(is_drawn).collect()
+    }
 }
 
 #[cfg(test)]

@@ -90,11 +90,6 @@ impl Phase {
         }
     }
 
-    /// Its faults in words: `isolate n1 and isolate n2`.
-    pub fn faults_in_words(&self) -> String {
-        Vec::from_iter(PhaseSpec::from(self).faults().iter().map(FaultSpec::to_string))
-            .join(" and ")
-    }
 }
 
 impl From<&Phase> for PhaseSpec {
