@@ -7,6 +7,7 @@ mod workloads;
 
 use std::path::PathBuf;
 
+use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 use splitbrain_checkers::registry;

@@ -15,7 +15,6 @@ use splitbrain_report::conclude::{
 };
 use splitbrain_report::sections::downtime::of_cuts_a_year;
 use splitbrain_report::terminal::frame::Frame;
-use splitbrain_report::terminal::terminal;
 use splitbrain_run::console::Console;
 use splitbrain_run::recording;
 use splitbrain_sandbox as sandbox;
@@ -362,13 +361,7 @@ pub(super) fn say(settings: &RunSettings, conclusion: &Conclusion) -> Exit {
     conclusion.exit()
 }
 
-/// The summary and, if that was asked, how much of a year so many cuts would take.
-pub fn print_summary(data: &RunData, cuts_per_year: Option<u32>) {
-    print_sentences(yearly_downtimes([data], cuts_per_year));
-    print!("{}", terminal(data, Screen::stdout()));
-}
-
-/// As [`print_summary`], for any number of workloads.
+/// Prints the summary, after the yearly downtime if `--cuts-per-year` asks for it.
 fn print_conclusion(conclusion: &Conclusion, cuts_per_year: Option<u32>) {
     print_sentences(yearly_downtimes(conclusion.workloads.data(), cuts_per_year));
     print!("{}", conclusion.printout(Frame::stdout(&conclusion.result)));

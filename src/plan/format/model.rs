@@ -155,7 +155,6 @@ impl Workload {
         self.phases.iter().flat_map(Phase::faults)
     }
 
-
     /// Whether a fault kills or stops a node or cuts its power.
     pub fn ends_nodes(&self) -> bool {
         WorkloadSpec::from(self).ends_nodes()

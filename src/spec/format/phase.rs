@@ -89,7 +89,6 @@ impl Phase {
             drawn.clear();
         }
     }
-
 }
 
 impl From<&Phase> for PhaseSpec {
