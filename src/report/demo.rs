@@ -269,11 +269,16 @@ mod tests {
         assert!(narrow.contains("inconclusive✗"), "{narrow}");
     }
 
+    fn demo(rows: &[DemoRow]) -> Demo {
+        let design = |row: &DemoRow| Design { row: row.clone(), observed: Observed::default() };
+        Demo { designs: rows.iter().map(design).collect(), program: "splitbrain".into() }
+    }
+
     #[test]
     fn long_names_are_cut_to_fit() {
         let mut rows = rows();
         rows[2].mode = "a-mode-with-a-name-that-is-much-longer-than-any-column".to_string();
-        let table = table(&rows, Screen::PLAIN);
+        let table = demo(&rows).table(Screen::PLAIN);
         assert!(table.lines().all(|line| text::columns(line) <= 80), "{table}");
         assert!(table.contains('…'));
     }
@@ -282,7 +287,7 @@ mod tests {
     fn the_page_links_every_report_and_loads_nothing() {
         let mut rows = rows();
         rows[0].explanation = "<script>alert(1)</script>".to_string();
-        let page = page(&rows, "2026-07-01 14:03 UTC").unwrap();
+        let page = demo(&rows).page("2026-07-01 14:03 UTC").unwrap();
         for row in &rows {
             assert!(page.contains(&format!("href=\"{}\"", row.report)), "{}", row.report);
         }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use splitbrain_analysis::{RunData, judge_run};
 use splitbrain_spec::{Check, RunSpec};
 use splitbrain_store::RunFolder;
-use splitbrain_workload::DataType;
+use splitbrain_workload::{DataType, Properties};
 
 use super::backend::{self, Recording};
 use super::process::{Event, Lifecycle, Processes, Trigger};
@@ -25,9 +25,13 @@ start: exec true
 ready: { command: echo up, contains: up, within: 1s }
 ";
 
+pub fn properties(data_type: &DataType) -> &'static Properties {
+    splitbrain_workload::find(data_type.name).unwrap().properties()
+}
+
 /// `more`: further lines of the workload file.
 pub fn plan(data_type: &DataType, fault: Fault, more: &str) -> RunSpec {
-    let hold = if data_type.is_held() { "hold: 1ms" } else { "" };
+    let hold = if properties(data_type).is_held { "hold: 1ms" } else { "" };
     let fault = match fault {
         Fault::Kill => "kill: all, for",
         Fault::Pause => "pause: n2, for",

@@ -163,7 +163,7 @@ async fn mistake((data_type, native, fault, sabotage): Cell) -> Option<String> {
         (_, status) => status == Status::Fail,
     };
     let is_counted = match sabotage {
-        _ if !data_type.stores_data() => true,
+        _ if !harness::properties(data_type).stores_data => true,
         Nothing => lost(&data) == Some(0),
         LosesOneWrite => lost(&data).is_some_and(|lost| (1..=2).contains(&lost)),
         LosesEverything | LosesTail if fault == Fault::Kill => lost(&data) > Some(0),
@@ -238,8 +238,8 @@ async fn no_sabotage_passes_under_other_faults_or_none() {
 #[tokio::test(start_paused = true)]
 async fn types_built_on_compare_and_set_show_loss_and_conflicts_too() {
     let sabotages = [Nothing, LosesEverything, LosesTail, ConflictsForEver];
-    let built =
-        cells(Fault::Kill, &sabotages).filter(|(it, ..)| it.on_cas.is_some() && it.stores_data());
+    let built = cells(Fault::Kill, &sabotages)
+        .filter(|(it, ..)| it.on_cas.is_some() && harness::properties(it).stores_data);
     assert_all(
         built.map(|(data_type, _, fault, sabotage)| (data_type, &REGISTER, fault, sabotage)),
     )

@@ -24,7 +24,6 @@ mod parent_file;
 mod recipes;
 mod refused;
 mod roles;
-mod schedule;
 mod sections;
 mod services;
 mod shell;

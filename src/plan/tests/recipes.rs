@@ -6,12 +6,11 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::Function;
 use splitbrain_checkers::verdict::Kind as Verdict;
-use splitbrain_spec::{Process, ReadyProbe, RunRequest};
+use splitbrain_spec::{Behaviour, Process, ReadyProbe, RunRequest};
 use splitbrain_support::document;
+use splitbrain_support::document::source::Source;
 
-use super::super::{
-    Able, Behaviour, Claim, Mistakes, Registry, Row, Source, load_matrix, load_spec,
-};
+use super::super::{Able, Claim, Mistakes, Registry, Row, load_matrix, load_spec};
 use super::{TARGET, WORKLOAD, built_in, good, registry, server, with};
 use crate::cluster::recipe;
 use crate::yaml::fields::Reader;
