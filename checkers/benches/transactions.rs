@@ -21,7 +21,7 @@ use std::time::Instant;
 use splitbrain_checkers::checker::Options;
 use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::history::{History, Value};
-use splitbrain_checkers::transactions::{LIST_APPEND, Model, RW_REGISTER};
+use splitbrain_checkers::transactions::{LIST_APPEND, Level, RW_REGISTER};
 use transactions_support::generate::{self, Load};
 use usage::{peak_memory_mb, processor, resident_memory_mb};
 
@@ -66,7 +66,7 @@ fn run(workload: &str, special: &str, count: usize) {
         _ => {}
     }
     let before = resident_memory_mb();
-    let options = Options { isolation: Some(Model::StrictSerializable), ..Options::default() };
+    let options = Options { isolation: Some(Level::StrictSerializable), ..Options::default() };
     let (start, busy) = (Instant::now(), processor());
     let finding = checker.run(&history, &options);
     let (took, busy) = (start.elapsed(), (processor() - busy).as_secs_f64());

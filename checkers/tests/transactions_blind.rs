@@ -10,7 +10,7 @@ use splitbrain_checkers::format::{self, plume::Table};
 use splitbrain_checkers::history::{History, Operation, Outcome, Time, Value};
 use splitbrain_checkers::limits::Limits;
 use splitbrain_checkers::notation;
-use splitbrain_checkers::transactions::{Level, Model, Workload, check, prove_plume};
+use splitbrain_checkers::transactions::{Level, Workload, check, prove_plume};
 
 use crate::tier;
 use crate::transactions_support::generate::{self, Load};
@@ -18,9 +18,9 @@ use crate::transactions_support::stores::{self, Shape, Store};
 
 const SEED: u64 = 0x5eed_0008;
 
-fn checked(history: &History, level: impl Into<Level>) -> Finding {
+fn checked(history: &History, level: Level) -> Finding {
     let limits = Limits { steps: 1_000_000, ..Limits::default() };
-    check(history, Workload::RwRegister, level.into(), &Options { limits, ..Options::default() })
+    check(history, Workload::RwRegister, level, &Options { limits, ..Options::default() })
 }
 
 fn simulated(store: Store, transactions: usize, keys: usize) -> History {
@@ -61,13 +61,13 @@ pub fn as_text(history: &History) -> String {
 
 #[test]
 fn each_store_satisfies_its_level_and_violates_the_next() {
-    use Model::*;
+    use Level::*;
     for (store, holds, violated) in [
-        (Store::Serial, StrictSerializable.into(), None),
-        (Store::Snapshot, StrongSnapshotIsolation.into(), Some(Serializable)),
+        (Store::Serial, StrictSerializable, None),
+        (Store::Snapshot, StrongSnapshotIsolation, Some(Serializable)),
         (Store::LastWriteWins, Level::StrongSessionCausal, Some(ParallelSnapshotIsolation)),
-        (Store::Atomic, ReadAtomic.into(), Some(Causal)),
-        (Store::Committed, ReadCommitted.into(), Some(MonotonicAtomicView)),
+        (Store::Atomic, ReadAtomic, Some(Causal)),
+        (Store::Committed, ReadCommitted, Some(MonotonicAtomicView)),
     ] {
         let timed = simulated(store, 2_000, 10);
         let untimed = format::read(as_text(&timed).as_bytes()).unwrap().history;
@@ -98,8 +98,7 @@ fn snapshot_isolation_of_a_lagging_store_takes_few_steps() {
         let shape = Shape { transactions: 5_000, keys: 150, clients: 20 };
         let history =
             stores::history(&mut ChaCha8Rng::seed_from_u64(seed), Store::LastWriteWins, shape);
-        let finding =
-            check(&history, Workload::RwRegister, Model::SnapshotIsolation.into(), &options);
+        let finding = check(&history, Workload::RwRegister, Level::SnapshotIsolation, &options);
         assert_ne!(finding.validity.rank(), 1, "{seed}: {finding:?}");
     }
 }
@@ -161,9 +160,7 @@ fn long_causal_histories_agree_with_the_definition() {
         for (number, operation) in (1..).zip(&mut history.operations) {
             (operation.invoke, operation.complete) = (Time(number), Some(Time(number)));
         }
-        for (level, has_sessions) in
-            [(Model::Causal.into(), false), (Level::StrongSessionCausal, true)]
-        {
+        for (level, has_sessions) in [(Level::Causal, false), (Level::StrongSessionCausal, true)] {
             let (finding, holds) = (checked(&history, level), is_causal(&history, has_sessions));
             assert_eq!(finding.validity.rank(), if holds { 0 } else { 2 }, "{finding:?}");
             counts[usize::from(holds)] += 1;
@@ -180,7 +177,7 @@ fn causal_says_that_it_ignores_session_order() {
          1 txn [[r b nil] [r a nil]] -> [[r b 1] [r a nil]] 4..5",
     );
     assert_eq!(
-        checked(&history, Model::Causal).summary,
+        checked(&history, Level::Causal).summary,
         "3 transactions on 2 keys, ignoring session order"
     );
     assert!(checked(&history, Level::StrongSessionReadAtomic).validity.is_valid());
@@ -205,7 +202,7 @@ const NO_ORDER: &str = "900 txn [[w x 1] [w p 1]] 9000..9009
 #[test]
 fn unrelated_keys_do_not_hide_a_violation() {
     let violation = notation::history(NO_ORDER);
-    assert!(checked(&violation, Model::Causal).validity.is_valid());
+    assert!(checked(&violation, Level::Causal).validity.is_valid());
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
     // Without real time, sessions or a useful order, the rest is beyond the search.
     let mut history = simulated(Store::Serial, 1_000, 10);
@@ -217,7 +214,7 @@ fn unrelated_keys_do_not_hide_a_violation() {
     history
         .operations
         .extend(notation::history("1 txn [[w z 1]] 0..1 \n 2 txn [[w z 1]] 0..1").operations);
-    let finding = checked(&history, Model::Serializable);
+    let finding = checked(&history, Level::Serializable);
     assert_eq!(finding.validity.witness().map(|it| it.operations.len()), Some(8), "{finding:?}");
 }
 
@@ -228,19 +225,18 @@ fn a_limit_makes_the_result_unknown() {
         (
             Limits { is_over: Some(&is_over), ..Limits::default() },
             Store::LastWriteWins,
-            Model::Causal,
+            Level::Causal,
             "time",
         ),
         (
             Limits { memory_bytes: 0, ..Limits::default() },
             Store::Snapshot,
-            Model::SnapshotIsolation,
+            Level::SnapshotIsolation,
             "memory",
         ),
     ] {
         let options = Options { limits, ..Options::default() };
-        let finding =
-            check(&simulated(store, 500, 10), Workload::RwRegister, level.into(), &options);
+        let finding = check(&simulated(store, 500, 10), Workload::RwRegister, level, &options);
         assert!(finding.validity.rank() == 1 && finding.summary.contains(reason), "{finding:?}");
     }
 }

@@ -6,13 +6,13 @@ use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::checker::{Checker, Options};
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::{History, Outcome, Time, Value};
-use splitbrain_checkers::transactions::{LIST_APPEND, Model, RW_REGISTER};
+use splitbrain_checkers::transactions::{LIST_APPEND, Level, RW_REGISTER};
 
 const SEED: u64 = 0x5eed_0007;
 
 const LOADS: [(Checker, Load); 2] = [(LIST_APPEND, Load::Lists), (RW_REGISTER, Load::Registers)];
 
-fn check(checker: Checker, history: &History, model: Model) -> Finding {
+fn check(checker: Checker, history: &History, model: Level) -> Finding {
     checker.run(history, &Options { isolation: Some(model), ..Options::default() })
 }
 
@@ -41,7 +41,7 @@ fn long_histories_are_strict_serializable_until_one_read_is_stale() {
     let mut random = ChaCha8Rng::seed_from_u64(SEED);
     for (checker, load) in LOADS {
         let valid = generate::long(SEED, load, 3_000);
-        let finding = check(checker, &valid, Model::StrictSerializable);
+        let finding = check(checker, &valid, Level::StrictSerializable);
         assert!(finding.validity.is_valid(), "{finding:?}");
         let reads = reads(&valid);
         let mut tried = 0;
@@ -58,7 +58,7 @@ fn long_histories_are_strict_serializable_until_one_read_is_stale() {
             };
             *value = older;
             tried += 1;
-            let finding = check(checker, &history, Model::StrictSerializable);
+            let finding = check(checker, &history, Level::StrictSerializable);
             let witness = finding.validity.witness().unwrap_or_else(|| panic!("{finding:?}"));
             let index = history.operations[victim.0].index;
             assert!(witness.operations.iter().any(|o| o.index == index), "{finding:?}");
@@ -82,7 +82,7 @@ fn lost_answers_and_unused_failures_change_nothing() {
             retired += 1;
         }
     }
-    let finding = check(LIST_APPEND, &history, Model::StrictSerializable);
+    let finding = check(LIST_APPEND, &history, Level::StrictSerializable);
     assert!(finding.validity.is_valid(), "{finding:?}");
     // The same transactions said to have failed were read by others.
     for operation in &mut history.operations {
@@ -90,7 +90,7 @@ fn lost_answers_and_unused_failures_change_nothing() {
             operation.outcome = Outcome::Fail;
         }
     }
-    let finding = check(LIST_APPEND, &history, Model::ReadCommitted);
+    let finding = check(LIST_APPEND, &history, Level::ReadCommitted);
     assert!(finding.summary.contains("G1a"), "{}", finding.summary);
 }
 
@@ -114,7 +114,7 @@ fn a_history_with_nothing_right_is_refuted() {
             };
             *value = stale;
         }
-        for model in [Model::Serializable, Model::StrictSerializable] {
+        for model in [Level::Serializable, Level::StrictSerializable] {
             let finding = check(checker, &history, model);
             assert!(finding.validity.is_invalid(), "{finding:?}");
         }

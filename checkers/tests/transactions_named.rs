@@ -5,13 +5,13 @@ use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::notation;
 use splitbrain_checkers::transactions::{
-    LIST_APPEND, Model, RW_REGISTER, Standing, Workload, analyse,
+    LIST_APPEND, Level, RW_REGISTER, Standing, Workload, analyse,
 };
 
 use Workload::{ListAppend, RwRegister};
 
 /// Workload, lines, the anomalies that it has, and the strongest models that are left.
-type Row = (Workload, &'static str, &'static [&'static str], &'static [Model]);
+type Row = (Workload, &'static str, &'static [&'static str], &'static [Level]);
 
 const TABLE: &[Row] = &[
     (ListAppend, "0 txn [[r x nil]] -> [[r x [7]]] 0..1", &["garbage-read"], &[]),
@@ -36,7 +36,7 @@ const TABLE: &[Row] = &[
         "0 txn [[append x 1]]            0..1 fail
          1 txn [[r x nil]] -> [[r x [1]]] 2..3",
         &["G1a"],
-        &[Model::ReadUncommitted],
+        &[Level::ReadUncommitted],
     ),
     (
         ListAppend,
@@ -44,7 +44,7 @@ const TABLE: &[Row] = &[
          1 txn [[r x nil]] -> [[r x [1]]]   0..9
          1 txn [[r x nil]] -> [[r x [1 2]]] 10..11",
         &["G1b", "G-single"],
-        &[Model::ReadUncommitted],
+        &[Level::ReadUncommitted],
     ),
     (
         ListAppend,
@@ -52,7 +52,7 @@ const TABLE: &[Row] = &[
          1 txn [[append x 2]]              2..3
          2 txn [[r x nil]] -> [[r x [1 2]]] 4..5",
         &["G1a", "dirty-update"],
-        &[Model::ReadUncommitted],
+        &[Level::ReadUncommitted],
     ),
     (
         ListAppend,
@@ -68,21 +68,21 @@ const TABLE: &[Row] = &[
         "0 txn [[r x nil] [w x 1]] -> [[r x 2] [w x 1]] 0..9
          1 txn [[r x nil] [w x 2]] -> [[r x 1] [w x 2]] 0..9",
         &["cyclic-versions"],
-        &[Model::ReadUncommitted],
+        &[Level::ReadUncommitted],
     ),
     (
         ListAppend,
         "0 txn [[append x 1] [r y nil]] -> [[append x 1] [r y [1]]] 0..9
          1 txn [[append y 1] [r x nil]] -> [[append y 1] [r x [1]]] 0..9",
         &["G1c"],
-        &[Model::ReadUncommitted],
+        &[Level::ReadUncommitted],
     ),
     (
         RwRegister,
         "0 txn [[w x 1] [w y 1]]                           0..9
          1 txn [[r x nil] [r y nil]] -> [[r x 1] [r y nil]] 0..9",
         &["observed-transaction-vanishes", "G-single"],
-        &[Model::ReadCommitted],
+        &[Level::ReadCommitted],
     ),
     // It saw the other below its own append.
     (
@@ -91,14 +91,14 @@ const TABLE: &[Row] = &[
          1 txn [[append x 2] [r x nil] [r y nil]] -> [[append x 2] [r x [1 2]] [r y nil]] 1..9
          2 txn [[r x nil] [r y nil]] -> [[r x [1 2]] [r y [1]]] 10..11",
         &["observed-transaction-vanishes", "G-single"],
-        &[Model::ReadCommitted],
+        &[Level::ReadCommitted],
     ),
     (
         RwRegister,
         "0 txn [[w x 1] [w y 1]]                           0..9
          1 txn [[r y nil] [r x nil]] -> [[r y nil] [r x 1]] 0..9",
         &["fractured-read", "G-single"],
-        &[Model::MonotonicAtomicView],
+        &[Level::MonotonicAtomicView],
     ),
     // Two rows in one: whichever write was first, the other would have hidden it.
     (
@@ -107,13 +107,13 @@ const TABLE: &[Row] = &[
          1 txn [[w x 2] [w y 2]] 0..9
          2 txn [[r x nil] [r y nil]] -> [[r x 1] [r y 2]] 10..11",
         &["fractured-read"],
-        &[Model::MonotonicAtomicView],
+        &[Level::MonotonicAtomicView],
     ),
     (
         RwRegister,
         "0 txn [[w x 1] [r x nil]] -> [[w x 1] [r x nil]] 0..1",
         &["internal"],
-        &[Model::MonotonicAtomicView],
+        &[Level::MonotonicAtomicView],
     ),
     (
         ListAppend,
@@ -121,7 +121,7 @@ const TABLE: &[Row] = &[
          1 txn [[r x nil] [append y 1]] -> [[r x [1]] [append y 1]] 2..3
          2 txn [[r y nil] [r x nil]] -> [[r y [1]] [r x []]]       4..5",
         &["causality-violation", "G-single"],
-        &[Model::ReadAtomic],
+        &[Level::ReadAtomic],
     ),
     (
         RwRegister,
@@ -129,7 +129,7 @@ const TABLE: &[Row] = &[
          1 txn [[r x nil] [w x 2]] -> [[r x nil] [w x 2]] 0..9
          2 txn [[r x nil]] -> [[r x 2]]                   10..11",
         &["lost-update", "G2-item"],
-        &[Model::Causal],
+        &[Level::Causal],
     ),
     (
         ListAppend,
@@ -137,7 +137,7 @@ const TABLE: &[Row] = &[
          1 txn [[r x nil] [append x 2]] -> [[r x []] [append x 2]] 0..9
          2 txn [[r x nil]] -> [[r x [1 2]]]                       10..11",
         &["lost-update", "G-single"],
-        &[Model::Causal],
+        &[Level::Causal],
     ),
     (
         ListAppend,
@@ -145,7 +145,7 @@ const TABLE: &[Row] = &[
          1 txn [[append y 2]]                               2..3
          2 txn [[r y nil] [r x nil]] -> [[r y [1 2]] [r x []]] 4..5",
         &["G-single"],
-        &[Model::Causal],
+        &[Level::Causal],
     ),
     (
         ListAppend,
@@ -154,14 +154,14 @@ const TABLE: &[Row] = &[
          2 txn [[r x nil] [r y nil]] -> [[r x [1]] [r y []]]  10..11
          3 txn [[r x nil] [r y nil]] -> [[r x []] [r y [1]]]  10..11",
         &["long-fork", "G-nonadjacent"],
-        &[Model::ParallelSnapshotIsolation],
+        &[Level::ParallelSnapshotIsolation],
     ),
     (
         ListAppend,
         "0 txn [[r x nil] [append y 1]] -> [[r x []] [append y 1]] 0..9
          1 txn [[r y nil] [append x 1]] -> [[r y []] [append x 1]] 0..9",
         &["G2-item"],
-        &[Model::StrongSnapshotIsolation],
+        &[Level::StrongSnapshotIsolation],
     ),
     // Nobody read what was appended to z: one after the other fits.
     (
@@ -171,7 +171,7 @@ const TABLE: &[Row] = &[
          0 txn [[append z 1]] 10..11
          0 txn [[append z 2]] 12..13",
         &["G2-item"],
-        &[Model::StrongSnapshotIsolation],
+        &[Level::StrongSnapshotIsolation],
     ),
     // The same two both appended to z, and neither can have been first.
     (
@@ -179,21 +179,21 @@ const TABLE: &[Row] = &[
         "0 txn [[r x nil] [append y 1] [append z 1]] -> [[r x []] [append y 1] [append z 1]] 0..9
          1 txn [[r y nil] [append x 1] [append z 2]] -> [[r y []] [append x 1] [append z 2]] 0..9",
         &["G-single", "G2-item"],
-        &[Model::Causal],
+        &[Level::Causal],
     ),
     (
         ListAppend,
         "0 txn [[append x 1]]            0..1
          0 txn [[r x nil]] -> [[r x []]] 1..3",
         &["G-single-process"],
-        &[Model::Serializable],
+        &[Level::Serializable],
     ),
     (
         ListAppend,
         "0 txn [[append x 1]]            0..1
          1 txn [[r x nil]] -> [[r x []]] 2..3",
         &["G-single-realtime"],
-        &[Model::StrongSessionSerializable],
+        &[Level::StrongSessionSerializable],
     ),
     (
         ListAppend,
@@ -203,7 +203,7 @@ const TABLE: &[Row] = &[
          1 txn [[r x nil]] -> [[r x []]]    4..5
          2 txn [[r x nil]] -> [[r x [1]]]   0..9",
         &["G-single-process"],
-        &[Model::Serializable],
+        &[Level::Serializable],
     ),
     (
         ListAppend,
@@ -211,14 +211,14 @@ const TABLE: &[Row] = &[
          1 txn [[append x 2]]               0..1
          2 txn [[r x nil]] -> [[r x [1 2]]] 0..9",
         &["G0-realtime"],
-        &[Model::StrongSessionSerializable],
+        &[Level::StrongSessionSerializable],
     ),
     (
         ListAppend,
         "0 txn [[append x 1]]             2..3
          1 txn [[r x nil]] -> [[r x [1]]] 0..1",
         &["G1c-realtime"],
-        &[Model::StrongSessionSerializable],
+        &[Level::StrongSessionSerializable],
     ),
     (
         ListAppend,
@@ -227,7 +227,7 @@ const TABLE: &[Row] = &[
          2 txn [[append y 1]]                              2..3
          3 txn [[r x nil]] -> [[r x []]]                   5..9",
         &["G-nonadjacent-realtime"],
-        &[Model::StrongSessionSerializable],
+        &[Level::StrongSessionSerializable],
     ),
     (
         ListAppend,
@@ -235,7 +235,7 @@ const TABLE: &[Row] = &[
          1 txn [[r y nil] [append x 1]] -> [[r y []] [append x 1]] 0..20
          0 txn [[r x nil]] -> [[r x []]]                          1..2",
         &["G2-item-process"],
-        &[Model::Serializable, Model::StrongSnapshotIsolation],
+        &[Level::Serializable, Level::StrongSnapshotIsolation],
     ),
     (
         ListAppend,
@@ -243,7 +243,7 @@ const TABLE: &[Row] = &[
          1 txn [[r y nil] [append x 1]] -> [[r y []] [append x 1]] 0..20
          2 txn [[r x nil]] -> [[r x []]]                          2..3",
         &["G2-item-realtime"],
-        &[Model::StrongSessionSerializable, Model::StrongSnapshotIsolation],
+        &[Level::StrongSessionSerializable, Level::StrongSnapshotIsolation],
     ),
     (
         RwRegister,
@@ -251,7 +251,7 @@ const TABLE: &[Row] = &[
          1 txn [[w x 2]]                2..3
          2 txn [[r x nil]] -> [[r x 1]] 4..5",
         &["nonlinearizable-key", "no-version-order"],
-        &[Model::StrongSessionSerializable],
+        &[Level::StrongSessionSerializable],
     ),
 ];
 
@@ -269,7 +269,7 @@ fn every_anomaly_is_found_by_name() {
     }
 }
 
-fn sentence(workload: Workload, lines: &str, model: Model) -> String {
+fn sentence(workload: Workload, lines: &str, model: Level) -> String {
     let checker = if workload == ListAppend { LIST_APPEND } else { RW_REGISTER };
     let options = Options { isolation: Some(model), clock: Clock::Events, ..Options::default() };
     let finding = checker.run(&notation::history(lines), &options);
@@ -284,7 +284,7 @@ fn a_lost_update_says_if_the_lists_were_equal_only_without_other_appends() {
              1 txn [[r x nil] [append x 1]] -> [[r x []] [append x 1]]      0..9
              2 txn [[r x nil] [append x 6]] -> [[r x {read}] [append x 6]]  0..9"
         );
-        let told = sentence(ListAppend, &lines, Model::Serializable);
+        let told = sentence(ListAppend, &lines, Level::Serializable);
         assert!(told.starts_with("Lost update"), "{told}");
         assert_eq!(told.contains("disregards"), is_noted, "{told}");
     }
@@ -295,7 +295,7 @@ fn cycles_are_told_so_that_they_can_be_checked_by_hand() {
     let circle = "0 txn [[append x 5] [r y nil]] -> [[append x 5] [r y [3]]] 1000..2000
                   1 txn [[r x nil] [append y 3]] -> [[r x [5]] [append y 3]] 1000..3000";
     assert_eq!(
-        sentence(ListAppend, circle, Model::Serializable),
+        sentence(ListAppend, circle, Level::Serializable),
         "G1c (circular information flow): T1 precedes T2, because T1 appended 5 to key x and T2 read \
          it. T2 precedes T1, because T2 appended 3 to key y and T1 read it. This is a cycle."
     );
@@ -303,21 +303,21 @@ fn cycles_are_told_so_that_they_can_be_checked_by_hand() {
                 1 txn [[append x 2] [append y 2]]                     2..3
                 2 txn [[r y nil] [r x nil]] -> [[r y [2]] [r x [1]]] 4..5";
     assert_eq!(
-        sentence(ListAppend, skew, Model::SnapshotIsolation),
+        sentence(ListAppend, skew, Level::SnapshotIsolation),
         "Observed transaction vanishes: T2 saw that T1 appended 2 to key y, but then missed that T1 \
          also appended 2 to key x."
     );
     let late = "0 txn [[w x 1]]                  0..1
                 1 txn [[r x nil]] -> [[r x nil]] 5..6";
     assert_eq!(
-        sentence(RwRegister, late, Model::StrictSerializable),
+        sentence(RwRegister, late, Level::StrictSerializable),
         "G-single-realtime (stale read): T1 precedes T2, because T1 completed 4 \
          events before T2 began. T2 precedes T1, because T2 read the initial value of key x and T1 \
          wrote 1 to it. This is a cycle."
     );
     let own = "0 txn [[append x 1] [r x nil]] -> [[append x 1] [r x []]] 0..1";
     assert_eq!(
-        sentence(ListAppend, own, Model::Serializable),
+        sentence(ListAppend, own, Level::Serializable),
         "Internal inconsistency: on key x, T1 appended 1, but then read [] (unrelated elements \
          omitted)."
     );
@@ -344,7 +344,7 @@ fn a_cycle_has_its_common_name_only_if_it_has_that_shape() {
              2 txn [[r x nil] [r y nil] [append z 1]] -> [[r x [1]] [r y []] [append z 1]] 0..9",
         ),
     ] {
-        let told = sentence(ListAppend, history, Model::Serializable);
+        let told = sentence(ListAppend, history, Level::Serializable);
         assert!(told.starts_with(title), "{told}");
     }
 }
@@ -382,10 +382,10 @@ fn blind_writes_are_decided_by_a_search() {
     lines.extend((6..30).map(|process| format!("\n{process} txn [[w z {process}]] 0..9")));
     let result = analyse(&notation::history(&lines), RwRegister, &Options::default()).unwrap();
     assert!(
-        matches!(result.standing(Model::Serializable), Standing::Refuted { .. }),
+        matches!(result.standing(Level::Serializable), Standing::Refuted { .. }),
         "{result:#?}"
     );
-    assert_eq!(*result.standing(Model::ReadCommitted), Standing::NotRefuted);
+    assert_eq!(*result.standing(Level::ReadCommitted), Standing::NotRefuted);
     assert_eq!(finding(&lines).validity.witness().unwrap().operations.len(), 6);
 }
 

@@ -12,7 +12,7 @@ use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::checker::Options;
 use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::history::{History, Operation};
-use splitbrain_checkers::transactions::{Level, Model, Standing, Workload, analyse, check, survey};
+use splitbrain_checkers::transactions::{Level, Standing, Workload, analyse, check, survey};
 
 const SEED: u64 = 0x5eed_0005;
 
@@ -47,8 +47,10 @@ fn compare(history: &History, workload: Workload, levels: &[Level], counts: &mut
             Validity::Unknown { reason } => assert_eq!(all.reads, 0, "{reason}: {}", context()),
             validity => assert_eq!(validity.is_valid(), holds, "{}", context()),
         }
-        if let Level::Model(model) = level {
-            let standing = models.standing(model);
+        let standing = models.standing(level);
+        if [Level::StrongSessionReadAtomic, Level::StrongSessionCausal].contains(&level) {
+            assert!(matches!(standing, Standing::Unknown { .. }), "{}", context());
+        } else {
             assert!(!matches!(standing, Standing::Unknown { .. }), "{}", context());
             assert_eq!(*standing == Standing::NotRefuted, holds, "{}", context());
         }
@@ -62,10 +64,10 @@ fn compare_many(
     (cases, slow_every): (usize, usize),
     mut history: impl FnMut() -> History,
 ) {
-    let all: Vec<Level> = Level::all().filter(|level| *level != Model::ReadUncommitted).collect();
+    let all: Vec<Level> = Level::all().filter(|level| *level != Level::ReadUncommitted).collect();
     let mut quick = all.clone();
     quick
-        .retain(|level| level.implies(Model::SnapshotIsolation) || *level == Model::RepeatableRead);
+        .retain(|level| level.implies(Level::SnapshotIsolation) || *level == Level::RepeatableRead);
     let mut counts = Counts::new();
     for case in 0..cases {
         let history = history();
@@ -76,7 +78,7 @@ fn compare_many(
     for (level, [violated, held]) in counts {
         // Some generators never violate the weakest levels.
         let is_rare = violated.min(held) * 50 < violated + held;
-        assert!(!is_rare || !level.implies(Model::ReadAtomic), "{level}: {violated} {held}");
+        assert!(!is_rare || !level.implies(Level::ReadAtomic), "{level}: {violated} {held}");
     }
 }
 

@@ -12,7 +12,7 @@ use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::checker::Options;
 use splitbrain_checkers::finding::{Relation, Witness};
 use splitbrain_checkers::history::{Operation, Outcome, Value};
-use splitbrain_checkers::transactions::{Level, Model, Workload, check};
+use splitbrain_checkers::transactions::{Level, Workload, check};
 
 const SEED: u64 = 0x5eed_0006;
 
@@ -104,12 +104,12 @@ fn witnesses(workload: Workload, seed: u64) {
     let mut random = ChaCha8Rng::seed_from_u64(seed);
     let mut sizes = [0; MOST + 1];
     let models = [
-        Model::ReadCommitted,
-        Model::Causal,
-        Model::ParallelSnapshotIsolation,
-        Model::SnapshotIsolation,
-        Model::Serializable,
-        Model::StrictSerializable,
+        Level::ReadCommitted,
+        Level::Causal,
+        Level::ParallelSnapshotIsolation,
+        Level::SnapshotIsolation,
+        Level::Serializable,
+        Level::StrictSerializable,
     ];
     let sessions = [Level::StrongSessionReadAtomic, Level::StrongSessionCausal];
     for case in 0..tier::scaled(6_000) {
@@ -119,7 +119,7 @@ fn witnesses(workload: Workload, seed: u64) {
         } else {
             generate::history(&mut random, workload, MOST)
         };
-        for level in models.map(Level::from).into_iter().chain(sessions) {
+        for level in models.into_iter().chain(sessions) {
             let finding = check(&history, workload, level, &Options::default());
             if let Some(witness) = finding.validity.witness() {
                 sizes[witness.operations.len()] += 1;

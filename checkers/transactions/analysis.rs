@@ -4,7 +4,6 @@ use super::accesses::Accesses;
 use super::decide::{Decisions, proves};
 use super::graph::Graph;
 use super::level::Level;
-use super::model::Model;
 use super::parse::{Parsed, elements};
 use super::search::Depth;
 use super::tally::Tally;
@@ -94,7 +93,7 @@ impl<'h> Analysis<'h> {
         let is_proved = (depth == Depth::Weak || versions.undecided > 0)
             && !earlier.contradicts(strongest)
             && !direct.contradicts(strongest)
-            && !direct.contradicts(Model::ReadCommitted)
+            && !direct.contradicts(Level::ReadCommitted)
             && proves(
                 accesses.get_or_insert_with(|| Accesses::new(parsed, versions)),
                 strongest,
@@ -105,7 +104,7 @@ impl<'h> Analysis<'h> {
             self.decisions.hold(strongest);
             return;
         }
-        if strongest == Model::ReadCommitted {
+        if strongest == Level::ReadCommitted {
             // The graph finds the cycle, and needs the memory.
             self.accesses = None;
         }
@@ -113,12 +112,12 @@ impl<'h> Analysis<'h> {
         self.tally = self.direct.clone();
         self.find_cycles(strongest, options);
         let Analysis { operations, parsed, versions, accesses, tally, decisions, .. } = self;
-        if decisions.open(tally).is_empty() || tally.contradicts(Model::ReadCommitted) {
+        if decisions.open(tally).is_empty() || tally.contradicts(Level::ReadCommitted) {
             return;
         }
         let accesses = accesses.get_or_insert_with(|| Accesses::new(parsed, versions));
         decisions.decide_weak(accesses, limits, tally);
-        if decisions.open(tally).contains(&Model::StrictSerializable.into())
+        if decisions.open(tally).contains(&Level::StrictSerializable)
             && versions.undecided > 0
             && versions.ambiguous == 0
         {
@@ -147,8 +146,8 @@ impl<'h> Analysis<'h> {
         for level in Level::all().filter(|level| !tally.contradicts(*level)) {
             // Only the snapshot isolation levels depend on the order of writes that nobody read.
             let is_ordered = versions.unordered == 0
-                || level.implies(Model::RepeatableRead)
-                || ordered.is_some_and(|ordered| Level::from(ordered).implies(level));
+                || level.implies(Level::RepeatableRead)
+                || ordered.is_some_and(|ordered| ordered.implies(level));
             if is_ordered && (Depth::Keys..=depth).contains(&Depth::of(level)) {
                 decisions.hold(level);
             }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Serialize, Serializer};
 
-use super::model::Model;
+use super::level::Level;
 
 /// Something that happened and that some model forbids. The most severe first, each beside its
 /// kin that process order or real time have a part in.
@@ -51,7 +51,7 @@ pub enum Anomaly {
     /// Of one key alone, there is no order in real time.
     NotLinearizable,
     /// Whatever order blind writes came in, there is something that the model forbids.
-    NoVersionOrder(Model),
+    NoVersionOrder(Level),
 }
 
 /// What, beside the keys, ties the transactions of a cycle together.
@@ -67,7 +67,7 @@ pub enum Order {
 
 use Anomaly::*;
 
-static EACH: [Model; 13] = Model::ALL;
+static EACH: [Level; Level::ALL.len()] = Level::ALL;
 
 impl Anomaly {
     /// The name in the literature, else Elle's: `G-single-realtime`.
@@ -102,8 +102,8 @@ impl Anomaly {
     }
 
     /// The weakest models that forbid it; everything that implies one of them does, too.
-    pub fn refutes(self) -> &'static [Model] {
-        use Model::*;
+    pub fn refutes(self) -> &'static [Level] {
+        use Level::*;
         match self {
             GarbageRead | DuplicateElements | DirtyWrite(Order::Keys) => &[ReadUncommitted],
             AbortedRead
@@ -137,7 +137,7 @@ impl Anomaly {
     }
 
     /// Whether it shows that the model was not kept.
-    pub fn contradicts(self, model: Model) -> bool {
+    pub fn contradicts(self, model: Level) -> bool {
         self.refutes().iter().any(|weakest| model.implies(*weakest))
     }
 }

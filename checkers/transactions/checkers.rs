@@ -1,7 +1,6 @@
 //! The isolation checks as [`Checker`]s.
 
-use super::level::Level::{self, StrongSessionCausal, StrongSessionReadAtomic};
-use super::model::Model;
+use super::level::Level;
 use super::verdict::Workload::{self, ListAppend, RwRegister};
 use super::verdict::check;
 use crate::checker::{Checker, Options, Scope};
@@ -23,50 +22,16 @@ pub const RW_REGISTER: Checker = Checker {
     ..LIST_APPEND
 };
 
+const DEFAULT_LEVEL: Level = Level::Serializable;
+
 fn level(options: &Options<'_>) -> Level {
-    options.isolation.unwrap_or(Model::Serializable).into()
+    options.isolation.unwrap_or(DEFAULT_LEVEL)
 }
 
-/// A checker for a level that `Options::isolation` cannot express.
-macro_rules! fixed {
-    ($checker:ident, $workload:ident, $level:ident) => {
-        &const {
-            Checker {
-                check: $level.name(),
-                scope: Scope::Whole(|history, options| check(history, $workload, $level, options)),
-                ..$checker
-            }
-        }
-    };
-}
-
-impl Level {
-    /// The checker and the value of [`Options::isolation`] that check this level. A checker that
-    /// does not check isolation is returned unchanged.
-    pub fn select(self, checker: &'static Checker) -> (&'static Checker, Option<Model>) {
-        let fixed: &'static Checker = match (self, Workload::of(checker.name)) {
-            (Level::Model(model), _) => return (checker, Some(model)),
-            (_, None) => checker,
-            (StrongSessionCausal, Some(ListAppend)) => {
-                fixed!(LIST_APPEND, ListAppend, StrongSessionCausal)
-            }
-            (StrongSessionCausal, Some(RwRegister)) => {
-                fixed!(RW_REGISTER, RwRegister, StrongSessionCausal)
-            }
-            (StrongSessionReadAtomic, Some(ListAppend)) => {
-                fixed!(LIST_APPEND, ListAppend, StrongSessionReadAtomic)
-            }
-            (StrongSessionReadAtomic, Some(RwRegister)) => {
-                fixed!(RW_REGISTER, RwRegister, StrongSessionReadAtomic)
-            }
-        };
-        (fixed, None)
-    }
-
-    /// The inverse of [`Level::select`]; `None` if the checker does not check isolation.
-    pub fn selected(checker: &Checker, isolation: Option<Model>) -> Option<Level> {
-        Workload::of(checker.name)?;
-        isolation.map(Level::from).or_else(|| Level::find(checker.check))
+impl Checker {
+    /// The level that it checks with this [`Options::isolation`]. `None` if it does not check isolation.
+    pub fn level(&self, isolation: Option<Level>) -> Option<Level> {
+        Workload::of(self.name).map(|_| isolation.unwrap_or(DEFAULT_LEVEL))
     }
 }
 
@@ -76,12 +41,12 @@ mod tests {
     use crate::notation;
 
     #[test]
-    fn every_level_can_be_selected() {
+    fn the_options_choose_any_level() {
         let history = notation::history("0 txn [[r x nil]] 0..1");
         for level in Level::all() {
             for checker in [&LIST_APPEND, &RW_REGISTER] {
-                let (checker, isolation) = level.select(checker);
-                assert_eq!(Level::selected(checker, isolation), Some(level));
+                let isolation = Some(level);
+                assert_eq!(checker.level(isolation), isolation);
                 let finding = checker.run(&history, &Options { isolation, ..Options::default() });
                 assert_eq!(finding.check, level.name());
             }

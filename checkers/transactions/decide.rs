@@ -2,8 +2,7 @@
 
 use super::accesses::Accesses;
 use super::anomaly::{Anomaly, Order};
-use super::level::Level;
-use super::model::Model::{self, *};
+use super::level::Level::{self, *};
 use super::polygraph::{self, Answer, Case, Effort};
 use super::tally::{Proof, Tally};
 use super::weak;
@@ -18,7 +17,7 @@ const STEPS_PER_TRANSACTION: u64 = 4;
 
 /// The levels that [`polygraph`] decides, strongest first. Real time and sessions add edges and so
 /// shrink the search, and a history that satisfies a level mostly does so with them.
-const SEARCHED: [Model; 7] = [
+const SEARCHED: [Level; 7] = [
     StrictSerializable,
     StrongSnapshotIsolation,
     StrongSessionSerializable,
@@ -30,12 +29,12 @@ const SEARCHED: [Model; 7] = [
 
 /// Without predicates, repeatable read is serializable.
 fn canonical(level: Level) -> Level {
-    if level == RepeatableRead { Serializable.into() } else { level }
+    if level == RepeatableRead { Serializable } else { level }
 }
 
-/// Whether a search for `model` is worth trying in order to show that `level` holds.
-fn is_stage(accesses: &Accesses, model: Model, level: Level) -> bool {
-    let (stage, level) = (Level::from(model), canonical(level));
+/// Whether a search for `stage` is worth trying in order to show that `level` holds.
+fn is_stage(accesses: &Accesses, stage: Level, level: Level) -> bool {
+    let level = canonical(level);
     stage == level
         || (stage.implies(level)
             && stage.implies(Serializable) == level.implies(Serializable)
@@ -50,13 +49,13 @@ fn budget<'l>(accesses: &Accesses, limits: &Limits<'l>) -> Budget<'l> {
 /// A quick attempt to show that the level holds; false says nothing. The history must have no
 /// direct anomaly that the level forbids.
 pub(super) fn proves(accesses: &Accesses, level: Level, limits: &Limits<'_>) -> bool {
-    let level = if level == ReadUncommitted { ReadCommitted.into() } else { level };
+    let level = if level == ReadUncommitted { ReadCommitted } else { level };
     if weak::decides(level) {
         return matches!(weak::violation(accesses, level, limits), Ok(None));
     }
     let budget = budget(accesses, limits);
     SEARCHED.into_iter().filter(|model| is_stage(accesses, *model, level)).any(|model| {
-        matches!(polygraph::search(accesses, model.into(), QUICK, &budget), Ok(Answer::Holds))
+        matches!(polygraph::search(accesses, model, QUICK, &budget), Ok(Answer::Holds))
     })
 }
 
@@ -75,12 +74,11 @@ impl Decisions {
     }
 
     /// Records that the level holds.
-    pub fn hold(&mut self, level: impl Into<Level>) {
-        self.held.push(canonical(level.into()));
+    pub fn hold(&mut self, level: Level) {
+        self.held.push(canonical(level));
     }
 
-    pub fn holds(&self, level: impl Into<Level>) -> bool {
-        let level = level.into();
+    pub fn holds(&self, level: Level) -> bool {
         self.held.iter().any(|held| held.implies(level))
     }
 
@@ -109,10 +107,10 @@ impl Decisions {
                 }
             };
             let anomaly = match level {
-                Level::Model(ReadCommitted) => Anomaly::CircularInformation(Order::Keys),
-                Level::Model(MonotonicAtomicView) => Anomaly::ObservedTransactionVanishes,
-                Level::Model(ReadAtomic) => Anomaly::FracturedRead,
-                Level::Model(_) => Anomaly::CausalityViolation,
+                ReadCommitted => Anomaly::CircularInformation(Order::Keys),
+                MonotonicAtomicView => Anomaly::ObservedTransactionVanishes,
+                ReadAtomic => Anomaly::FracturedRead,
+                Causal => Anomaly::CausalityViolation,
                 _ => {
                     tally.session = Some((level, proof));
                     continue;
@@ -130,8 +128,8 @@ impl Decisions {
             self.spent = Some(spent);
         }
         // The weakest violated level stands for those that imply it.
-        for model in Model::ALL {
-            let level = canonical(model.into());
+        for model in Level::ALL {
+            let level = canonical(model);
             let is_needed = self.open(tally).iter().any(|open| open.implies(model));
             if is_needed && let Some((_, cases)) = violated.iter().find(|v| level.implies(v.0)) {
                 tally.add(Anomaly::NoVersionOrder(model), Proof::Orders(cases.clone()));
@@ -144,7 +142,7 @@ impl Decisions {
         accesses: &Accesses,
         budget: &Budget<'_>,
         tally: &Tally,
-        violated: &mut Vec<(Model, Vec<Case>)>,
+        violated: &mut Vec<(Level, Vec<Case>)>,
     ) -> Result<(), Spent> {
         let mut round = QUICK;
         loop {
@@ -155,14 +153,14 @@ impl Decisions {
                 open.retain(|level| !weak::decides(*level) && *level != ReadUncommitted);
                 open.retain(|level| !is_violated(*level));
                 if !open.iter().any(|level| is_stage(accesses, model, *level))
-                    || is_violated(model.into())
+                    || is_violated(model)
                     || tally.contradicts(model)
                 {
                     continue;
                 }
-                let seeks_violation = round.infers && open.contains(&model.into());
+                let seeks_violation = round.infers && open.contains(&model);
                 let effort = Effort { seeks_violation, ..round };
-                match polygraph::search(accesses, model.into(), effort, budget)? {
+                match polygraph::search(accesses, model, effort, budget)? {
                     Answer::Holds => self.hold(model),
                     Answer::Violated(cases) => violated.push((model, cases)),
                     Answer::Stalled => has_stalled = true,

@@ -1,39 +1,78 @@
-//! Every isolation level that can be checked.
+//! The isolation levels, and which of them imply which.
 
 use std::fmt;
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 
-use super::model::Model;
-
-/// An isolation level: a [`Model`], or a weak level with session order. [`Model`] is exhaustive, so
-/// levels are added here.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+/// An isolation level. The [module](super) lists the anomalies that each one forbids.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Level {
-    Model(Model),
+    ReadUncommitted,
+    ReadCommitted,
+    MonotonicAtomicView,
+    ReadAtomic,
+    Causal,
     /// Read atomic, and a transaction sees the earlier transactions of its process.
     StrongSessionReadAtomic,
     /// Causal, and a transaction depends on the earlier transactions of its process.
     StrongSessionCausal,
+    ParallelSnapshotIsolation,
+    SnapshotIsolation,
+    RepeatableRead,
+    Serializable,
+    StrongSessionSnapshotIsolation,
+    StrongSessionSerializable,
+    StrongSnapshotIsolation,
+    StrictSerializable,
 }
 
-use Level::{StrongSessionCausal, StrongSessionReadAtomic};
+use Level::*;
 
 impl Level {
     /// Every level, each after all that it implies.
+    pub const ALL: [Level; 15] = [
+        ReadUncommitted,
+        ReadCommitted,
+        MonotonicAtomicView,
+        ReadAtomic,
+        Causal,
+        StrongSessionReadAtomic,
+        StrongSessionCausal,
+        ParallelSnapshotIsolation,
+        SnapshotIsolation,
+        RepeatableRead,
+        Serializable,
+        StrongSessionSnapshotIsolation,
+        StrongSessionSerializable,
+        StrongSnapshotIsolation,
+        StrictSerializable,
+    ];
+
+    /// Iterates over [`Level::ALL`].
     pub fn all() -> impl DoubleEndedIterator<Item = Level> + Clone {
-        let (weak, strong) = Model::ALL.split_at(Model::Causal as usize + 1);
-        let levels = |models: &'static [Model]| models.iter().copied().map(Level::Model);
-        levels(weak).chain([StrongSessionReadAtomic, StrongSessionCausal]).chain(levels(strong))
+        Level::ALL.into_iter()
     }
 
-    /// The name in options and workloads: `strong-session-causal`.
+    /// The name in options and workloads: `snapshot-isolation`.
     pub const fn name(self) -> &'static str {
         match self {
-            Level::Model(model) => model.name(),
+            ReadUncommitted => "read-uncommitted",
+            ReadCommitted => "read-committed",
+            MonotonicAtomicView => "monotonic-atomic-view",
+            ReadAtomic => "read-atomic",
+            Causal => "causal",
             StrongSessionReadAtomic => "strong-session-read-atomic",
             StrongSessionCausal => "strong-session-causal",
+            ParallelSnapshotIsolation => "parallel-snapshot-isolation",
+            SnapshotIsolation => "snapshot-isolation",
+            RepeatableRead => "repeatable-read",
+            Serializable => "serializable",
+            StrongSessionSnapshotIsolation => "strong-session-snapshot-isolation",
+            StrongSessionSerializable => "strong-session-serializable",
+            StrongSnapshotIsolation => "strong-snapshot-isolation",
+            StrictSerializable => "strict-serializable",
         }
     }
 
@@ -44,13 +83,7 @@ impl Level {
 
     /// One line that says what the level guarantees.
     pub fn about(self) -> &'static str {
-        use Model::*;
-        let model = match self {
-            Level::Model(model) => model,
-            StrongSessionReadAtomic => return "read atomic with session order",
-            StrongSessionCausal => return "causal with session order",
-        };
-        match model {
+        match self {
             ReadUncommitted => "no write cycles (Adya's PL-1)",
             ReadCommitted => "no aborted, intermediate or circular reads (Adya's PL-2)",
             MonotonicAtomicView => {
@@ -58,6 +91,8 @@ impl Level {
             }
             ReadAtomic => "all or none of a transaction's writes are seen; ignores session order",
             Causal => "read atomic, and visibility is transitive; ignores session order",
+            StrongSessionReadAtomic => "read atomic with session order",
+            StrongSessionCausal => "causal with session order",
             ParallelSnapshotIsolation => "causal, and writers of the same key see each other",
             SnapshotIsolation => "reads see a snapshot, and concurrent writers conflict",
             RepeatableRead => "Adya's PL-2.99; without predicates the same as serializable",
@@ -69,22 +104,37 @@ impl Level {
         }
     }
 
-    /// Whether every history that satisfies this level satisfies the other.
-    pub fn implies(self, other: impl Into<Level>) -> bool {
-        match (self, other.into()) {
-            (Level::Model(model), Level::Model(other)) => model.implies(other),
-            (Level::Model(model), _) => model.implies(Model::StrongSessionSnapshotIsolation),
-            (StrongSessionReadAtomic, Level::Model(other)) => Model::ReadAtomic.implies(other),
-            (StrongSessionCausal, Level::Model(other)) => Model::Causal.implies(other),
-            (level, other) => level == other || level == StrongSessionCausal,
+    /// The next weaker levels.
+    pub fn weaker(self) -> &'static [Level] {
+        match self {
+            ReadUncommitted => &[],
+            ReadCommitted => &[ReadUncommitted],
+            MonotonicAtomicView => &[ReadCommitted],
+            ReadAtomic => &[MonotonicAtomicView],
+            Causal => &[ReadAtomic],
+            StrongSessionReadAtomic => &[ReadAtomic],
+            StrongSessionCausal => &[Causal, StrongSessionReadAtomic],
+            ParallelSnapshotIsolation => &[Causal],
+            SnapshotIsolation => &[ParallelSnapshotIsolation],
+            RepeatableRead => &[MonotonicAtomicView],
+            Serializable => &[SnapshotIsolation, RepeatableRead],
+            StrongSessionSnapshotIsolation => &[SnapshotIsolation, StrongSessionCausal],
+            StrongSessionSerializable => &[Serializable, StrongSessionSnapshotIsolation],
+            StrongSnapshotIsolation => &[StrongSessionSnapshotIsolation],
+            StrictSerializable => &[StrongSessionSerializable, StrongSnapshotIsolation],
         }
+    }
+
+    /// Whether every history that satisfies this level satisfies the other.
+    pub fn implies(self, other: Level) -> bool {
+        self == other || self.weaker().iter().any(|weaker| weaker.implies(other))
     }
 
     /// For read atomic and causal, which ignore session order: the level that adds it.
     pub fn with_sessions(self) -> Option<Level> {
         match self {
-            Level::Model(Model::ReadAtomic) => Some(StrongSessionReadAtomic),
-            Level::Model(Model::Causal) => Some(StrongSessionCausal),
+            ReadAtomic => Some(StrongSessionReadAtomic),
+            Causal => Some(StrongSessionCausal),
             _ => None,
         }
     }
@@ -94,19 +144,7 @@ impl Level {
     }
 
     pub(super) fn has_real_time(self) -> bool {
-        self.implies(Model::StrongSnapshotIsolation)
-    }
-}
-
-impl From<Model> for Level {
-    fn from(model: Model) -> Level {
-        Level::Model(model)
-    }
-}
-
-impl PartialEq<Model> for Level {
-    fn eq(&self, model: &Model) -> bool {
-        *self == Level::Model(*model)
+        self.implies(StrongSnapshotIsolation)
     }
 }
 
@@ -117,35 +155,31 @@ impl fmt::Display for Level {
     }
 }
 
-impl Serialize for Level {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(self.name())
-    }
-}
-
-impl<'de> Deserialize<'de> for Level {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Level, D::Error> {
-        let name = String::deserialize(deserializer)?;
-        Level::find(&name)
-            .ok_or_else(|| serde::de::Error::custom(format!("unknown isolation level `{name}`")))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn levels_round_trip_and_follow_the_levels_they_imply() {
-        let all: Vec<Level> = Level::all().collect();
-        assert_eq!(all.len(), Model::ALL.len() + 2);
-        for (position, level) in all.iter().enumerate() {
-            let json = serde_json::to_string(level).unwrap();
-            assert_eq!(serde_json::from_str::<Level>(&json).unwrap(), *level);
-            assert!(all[position + 1..].iter().all(|other| !level.implies(*other)), "{level}");
+    fn levels_are_stored_by_name_and_follow_the_levels_they_imply() {
+        for (position, level) in Level::all().enumerate() {
+            assert_eq!(level as usize, position);
+            assert_eq!(Level::find(level.name()), Some(level));
+            let json = serde_json::to_string(&level).unwrap();
+            assert_eq!(json, format!("\"{}\"", level.name()));
+            assert_eq!(serde_json::from_str::<Level>(&json).unwrap(), level);
+            assert!(Level::all().skip(position + 1).all(|other| !level.implies(other)), "{level}");
+            assert!(level.implies(ReadUncommitted) && StrictSerializable.implies(level));
         }
-        assert!(StrongSessionCausal.implies(StrongSessionReadAtomic));
-        assert!(!Level::from(Model::Serializable).implies(StrongSessionReadAtomic));
-        assert!(Level::from(Model::StrongSessionSerializable).implies(StrongSessionCausal));
+        assert!(!SnapshotIsolation.implies(RepeatableRead));
+        assert_eq!(StrongSessionSerializable.to_string(), "strong session serializable");
+    }
+
+    #[test]
+    fn only_the_strong_levels_have_session_order() {
+        for level in Level::all() {
+            assert_eq!(level.has_sessions(), level.name().starts_with("str"), "{level}");
+        }
+        assert!(StrongSessionSnapshotIsolation.implies(StrongSessionCausal));
+        assert!(!StrongSessionReadAtomic.implies(Causal));
     }
 }

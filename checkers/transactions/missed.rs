@@ -10,7 +10,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::Workload;
 use super::anomaly::Anomaly;
 use super::cycle::{Link, READS, Tangle};
-use super::model::Model;
+use super::level::Level;
 use super::parse::{NONE, Parsed, Step};
 use super::tally::{Proof, Tally};
 use super::versions::Versions;
@@ -31,7 +31,7 @@ pub(super) fn find(parsed: &Parsed, versions: &Versions, tangle: &Tangle, tally:
         search.direct(reader, tally);
     }
     // Whatever was found directly refutes causal consistency already.
-    if !tally.contradicts(Model::Causal) {
+    if !tally.contradicts(Level::Causal) {
         let mut from = vec![(NONE, NONE); members.len()];
         for reader in 0..members.len() as u32 {
             search.indirect(reader, &mut from, tally);

@@ -1,5 +1,5 @@
 //! Transaction isolation, from read uncommitted to strict serializable. [`check`] decides one
-//! [`Level`] and gives a counterexample. [`survey()`] and [`analyse`] decide all of them. An
+//! [`Level`] and gives a counterexample. [`survey()`] decides all of them, and [`analyse`] all but two. An
 //! [`Analyser`] answers several questions about one history, which may be packed.
 //!
 //! Anomalies are named by the method of Kingsbury and Alvaro ("Elle: inferring isolation anomalies from
@@ -144,7 +144,6 @@ mod keywise;
 mod level;
 mod lists;
 mod missed;
-mod model;
 mod parse;
 mod plume;
 mod polygraph;
@@ -169,8 +168,7 @@ pub use checkers::{LIST_APPEND, RW_REGISTER};
 pub(crate) use components::components;
 pub(crate) use display::Shown;
 pub(crate) use graph::compress;
-pub use level::Level;
-pub use model::Model;
+pub use level::{Level, Level as Model};
 pub use plume::prove_plume;
 pub use survey::{LevelVerdict, Survey, survey};
 pub use verdict::{AnomalyCount, ModelVerdict, Standing, Transactions, Workload, analyse, check};

@@ -28,7 +28,6 @@ use super::cycle::{
 };
 use super::graph::Graph;
 use super::level::Level;
-use super::model::Model;
 use super::parse::{NONE, Parsed};
 use super::reason::common_key;
 use super::tally::{Proof, Tally};
@@ -107,16 +106,16 @@ pub(super) fn cycles(
             Order::Process,
             PROCESS,
             PROCESS,
-            [Model::StrongSessionSnapshotIsolation, Model::StrongSessionSerializable],
+            [Level::StrongSessionSnapshotIsolation, Level::StrongSessionSerializable],
         ),
         (
             Order::RealTime,
             REAL_TIME,
             PROCESS | REAL_TIME,
-            [Model::StrongSnapshotIsolation, Model::StrictSerializable],
+            [Level::StrongSnapshotIsolation, Level::StrictSerializable],
         ),
     ] {
-        if tally.contradicts(weaker) || depth < Depth::of(weaker.into()) {
+        if tally.contradicts(weaker) || depth < Depth::of(weaker) {
             continue;
         }
         let forms = if tally.contradicts(stronger) { &TIED[..4] } else { &TIED };

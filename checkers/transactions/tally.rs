@@ -114,8 +114,8 @@ impl Tally {
         })
     }
 
-    pub fn contradicts(&self, level: impl Into<Level>) -> bool {
-        self.against(level.into()).next().is_some()
+    pub fn contradicts(&self, level: Level) -> bool {
+        self.against(level).next().is_some()
     }
 
     /// The violation of the level with the shortest proof; of several the most severe.

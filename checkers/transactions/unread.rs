@@ -22,7 +22,6 @@ use super::anomaly::{Anomaly, Order};
 use super::cycle::{Allowed, Form, Kinds, OVERWRITES, PROCESS, REAL_TIME, Tangle};
 use super::graph::Graph;
 use super::level::Level;
-use super::model::Model;
 use super::parse::{NONE, Parsed};
 use super::search::{KEYS, WORK, tangles};
 use super::tally::{Proof, Tally};
@@ -30,30 +29,30 @@ use super::versions::Versions;
 use crate::limits::Limits;
 
 /// What a model forbids, and what it is called.
-type Question = (Model, Kinds, Allowed, Anomaly);
+type Question = (Level, Kinds, Allowed, Anomaly);
 
 /// Each implies those after it.
 const QUESTIONS: [Question; 4] = [
     (
-        Model::StrongSnapshotIsolation,
+        Level::StrongSnapshotIsolation,
         KEYS | PROCESS | REAL_TIME,
         Allowed::Nonadjacent,
         Anomaly::NonadjacentAntiDependencies(Order::RealTime),
     ),
     (
-        Model::StrongSessionSnapshotIsolation,
+        Level::StrongSessionSnapshotIsolation,
         KEYS | PROCESS,
         Allowed::Nonadjacent,
         Anomaly::NonadjacentAntiDependencies(Order::Process),
     ),
     (
-        Model::SnapshotIsolation,
+        Level::SnapshotIsolation,
         KEYS,
         Allowed::Nonadjacent,
         Anomaly::NonadjacentAntiDependencies(Order::Keys),
     ),
     (
-        Model::ParallelSnapshotIsolation,
+        Level::ParallelSnapshotIsolation,
         KEYS,
         Allowed::One,
         Anomaly::SingleAntiDependency(Order::Keys),
@@ -69,11 +68,11 @@ pub(super) fn find(
     strongest: Level,
     limits: &Limits<'_>,
     tally: &mut Tally,
-) -> Option<Model> {
+) -> Option<Level> {
     let is_open = versions.unordered > 0
         && versions.undecided + versions.ambiguous == 0
         && !tally.is_cut
-        && tally.contradicts(Model::StrictSerializable);
+        && tally.contradicts(Level::StrictSerializable);
     if !is_open {
         return None;
     }

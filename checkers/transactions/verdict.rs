@@ -1,12 +1,13 @@
 //! What the anomalies say of each model.
 
+use std::sync::LazyLock;
+
 use serde::Serialize;
 
 use super::analyser::Analyser;
 use super::analysis::Analysis;
 use super::anomaly::Anomaly;
 use super::level::Level;
-use super::model::Model;
 use super::tally::Violation;
 use super::weak;
 use super::witness::witness;
@@ -57,7 +58,7 @@ pub enum Standing {
 
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct ModelVerdict {
-    pub model: Model,
+    pub model: Level,
     #[serde(flatten)]
     pub standing: Standing,
 }
@@ -83,11 +84,11 @@ pub struct Transactions {
     /// The weakest first.
     pub models: Vec<ModelVerdict>,
     /// Those that are not refuted and that no other such model implies.
-    pub strongest: Vec<Model>,
+    pub strongest: Vec<Level>,
 }
 
 /// Stands for a violation of a weak session level, which has no [`Anomaly`] of its own.
-const SESSION: Anomaly = Anomaly::NoVersionOrder(Model::StrongSessionSnapshotIsolation);
+const SESSION: Anomaly = Anomaly::NoVersionOrder(Level::StrongSessionSnapshotIsolation);
 
 impl Transactions {
     fn new(analysis: &Analysis<'_>) -> Self {
@@ -99,23 +100,22 @@ impl Transactions {
         if tally.session.is_some() {
             anomalies.push(AnomalyCount { anomaly: SESSION, count: 1 });
         }
-        let standing = |model: Model| match holds(analysis, model.into()) {
+        let standing = |model: Level| match holds(analysis, model) {
             Ok(()) => Standing::NotRefuted,
             Err(NotHeld::Violated(Violation::Anomaly(by))) => Standing::Refuted { by },
             Err(NotHeld::Violated(Violation::Session(_))) => Standing::Refuted { by: SESSION },
             Err(NotHeld::Unknown(reason)) => Standing::Unknown { reason },
         };
-        let models: Vec<ModelVerdict> = Model::ALL
-            .into_iter()
+        let models: Vec<ModelVerdict> = analysed_levels()
             .map(|model| ModelVerdict { model, standing: standing(model) })
             .collect();
-        let kept: Vec<Model> = models
+        let kept: Vec<Level> = models
             .iter()
             .filter(|verdict| verdict.standing == Standing::NotRefuted)
             .map(|verdict| verdict.model)
             .collect();
         let is_strongest =
-            |model: &Model| !kept.iter().any(|other| other != model && other.implies(*model));
+            |model: &Level| !kept.iter().any(|other| other != model && other.implies(*model));
         Transactions {
             transactions: parsed.transactions.len(),
             committed: versions.is_committed.iter().filter(|committed| **committed).count(),
@@ -127,14 +127,23 @@ impl Transactions {
         }
     }
 
-    /// Whether the model was kept.
-    pub fn standing(&self, model: Model) -> &Standing {
-        // Every model has its place.
-        &self.models[model as usize].standing
+    /// Whether the level held. The two levels that [`analyse`] omits are unknown.
+    pub fn standing(&self, level: Level) -> &Standing {
+        static OMITTED: LazyLock<Standing> = LazyLock::new(|| Standing::Unknown {
+            reason: "`analyse` omits this level; use `check` or `survey`".into(),
+        });
+        self.models.iter().find(|it| it.model == level).map_or(&OMITTED, |it| &it.standing)
     }
 }
 
-/// Decides every [`Model`]; [`survey`](super::survey()) decides every [`Level`].
+/// A [`Standing`] names an [`Anomaly`], and a violation of the two weak session levels has none.
+fn analysed_levels() -> impl Iterator<Item = Level> {
+    Level::all()
+        .filter(|it| !matches!(it, Level::StrongSessionReadAtomic | Level::StrongSessionCausal))
+}
+
+/// Decides every level except strong session read atomic and strong session causal.
+/// [`survey`](super::survey()) decides those too.
 ///
 /// # Errors
 /// A sentence that names an operation that is no transaction of the workload.
@@ -143,7 +152,8 @@ pub fn analyse(
     workload: Workload,
     options: &Options<'_>,
 ) -> Result<Transactions, String> {
-    let analysis = Analysis::decided(history, workload, &Model::ALL.map(Level::from), options)?;
+    let analysis =
+        Analysis::decided(history, workload, &Vec::from_iter(analysed_levels()), options)?;
     Ok(Transactions::new(&analysis))
 }
 
@@ -165,7 +175,7 @@ pub(super) fn holds(analysis: &Analysis<'_>, level: Level) -> Result<(), NotHeld
         "the history has no times, so real-time order cannot be checked".to_owned()
     } else if decisions.holds(level) {
         return Ok(());
-    } else if level == Model::ReadUncommitted {
+    } else if level == Level::ReadUncommitted {
         if !tally.has_unsure_overwrites && !tally.found.contains_key(&Anomaly::IncompatibleOrder) {
             return Ok(());
         }

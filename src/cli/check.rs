@@ -11,7 +11,7 @@ use splitbrain_analysis::judge::checks;
 use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::format::parse_value;
 use splitbrain_checkers::registry;
-use splitbrain_checkers::transactions::{Level, Model};
+use splitbrain_checkers::transactions::Level;
 use splitbrain_plan::nearest;
 use splitbrain_spec::CHECKS;
 use splitbrain_support::bytes;
@@ -68,18 +68,6 @@ pub(crate) struct CheckArgs {
     pub html: Option<PathBuf>,
     #[command(flatten)]
     pub mapping: MappingFlags,
-}
-
-impl CheckArgs {
-    /// The checker of `--model`, or the one that replaces it at the level of `--isolation`.
-    pub fn checker(&self) -> Option<&'static Checker> {
-        self.model.map(|checker| self.isolation.map_or(checker, |level| level.select(checker).0))
-    }
-
-    /// The level in the options of that checker.
-    pub fn isolation_option(&self) -> Option<Model> {
-        self.isolation?.select(self.model?).1
-    }
 }
 
 /// The checker of that name. The error translates workload checks and isolation levels into models.

@@ -5,7 +5,7 @@ use std::ops::Not;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use splitbrain_checkers::transactions::Model;
+use splitbrain_checkers::transactions::Level;
 use splitbrain_support::text;
 
 use super::{Note, RunSpec};
@@ -72,7 +72,7 @@ pub struct Decisions {
     pub adaptations: Vec<Adaptation>,
     /// The isolation level that the recipe declares for these settings, if the workload checks more.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub promised_isolation: Option<Model>,
+    pub promised_isolation: Option<Level>,
     /// A hunt's generated run omits the episodes that would end later than this after its start. It then
     /// stores the phases that it played in place of the limit, so that a replay has the same.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, HashSet};
 
 use splitbrain_checkers::history::{Operation, Outcome, Value};
-use splitbrain_checkers::transactions::{Level, Model, Workload};
+use splitbrain_checkers::transactions::{Level, Workload};
 
 use super::transaction::{Micro, Transaction, transaction};
 
@@ -32,14 +32,10 @@ impl Oracle {
 
     /// Whether the history is one that the level allows.
     pub fn allows(&self, level: Level) -> bool {
-        use Model::*;
-        let model = match level {
-            Level::Model(model) => model,
-            Level::StrongSessionReadAtomic => return self.arbitrated(ReadAtomic, true),
-            Level::StrongSessionCausal => return self.arbitrated(Causal, true),
-            _ => panic!("no oracle for {level}"),
-        };
-        match model {
+        use Level::*;
+        match level {
+            StrongSessionReadAtomic => self.arbitrated(ReadAtomic, true),
+            StrongSessionCausal => self.arbitrated(Causal, true),
             RepeatableRead | Serializable => self.serial(|_, _| false),
             StrongSessionSerializable => self.serial(|one, other| self.in_session(one, other)),
             StrictSerializable => self
@@ -51,7 +47,13 @@ impl Oracle {
             StrongSnapshotIsolation => self.snapshots(|one, other| {
                 self.in_session(one, other) || self.in_real_time(one, other)
             }),
-            _ => self.arbitrated(model, false),
+            ReadUncommitted
+            | ReadCommitted
+            | MonotonicAtomicView
+            | ReadAtomic
+            | Causal
+            | ParallelSnapshotIsolation => self.arbitrated(level, false),
+            _ => panic!("no oracle for {level}"),
         }
     }
 
@@ -180,7 +182,7 @@ impl Oracle {
     }
 
     /// Some set of unanswered transactions committed, and some arbitration order explains all.
-    fn arbitrated(&self, model: Model, has_sessions: bool) -> bool {
+    fn arbitrated(&self, model: Level, has_sessions: bool) -> bool {
         let unanswered: Vec<usize> = (0..self.all.len()).filter(|i| !self.all[*i].is_ok).collect();
         (0..1_u32 << unanswered.len()).any(|set| {
             let chosen = unanswered.iter().enumerate().filter(|(bit, _)| set & 1 << bit != 0);
@@ -192,8 +194,8 @@ impl Oracle {
     }
 
     /// Whether this arbitration order of what committed explains all reads.
-    fn explains(&self, order: &[usize], model: Model, has_sessions: bool) -> bool {
-        use Model::*;
+    fn explains(&self, order: &[usize], model: Level, has_sessions: bool) -> bool {
+        use Level::*;
         // The writes of every key: who, what, and whether its transaction wrote no more to it.
         let mut versions: BTreeMap<&Value, Vec<(usize, &Value, bool)>> = BTreeMap::new();
         for &i in order {

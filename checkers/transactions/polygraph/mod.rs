@@ -30,7 +30,6 @@ use super::accesses::Accesses;
 use super::cycle::{ANTI, Kinds, Link, OVERWRITES};
 use super::graph::compress;
 use super::level::Level;
-use super::model::Model;
 use crate::limits::{Budget, Spent};
 use clauses::{Clauses, Literal};
 use execution::{Execution, Obstacle};
@@ -89,8 +88,8 @@ pub(super) fn search(
     budget: &Budget<'_>,
 ) -> Result<Answer, Spent> {
     let isolation = match level {
-        _ if level.implies(Model::Serializable) => Isolation::Serial,
-        _ if level.implies(Model::SnapshotIsolation) => Isolation::Snapshot,
+        _ if level.implies(Level::Serializable) => Isolation::Serial,
+        _ if level.implies(Level::SnapshotIsolation) => Isolation::Snapshot,
         _ => Isolation::ParallelSnapshot,
     };
     let readers = Readers::new(accesses);

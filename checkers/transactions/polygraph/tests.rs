@@ -7,7 +7,7 @@ use rand_chacha::ChaCha8Rng;
 use super::{Answer, Effort, search};
 use crate::limits::{Budget, Limits};
 use crate::transactions::accesses::Accesses;
-use crate::transactions::model::Model;
+use crate::transactions::level::Level;
 use crate::transactions::parse::NONE;
 
 const KEYS: u32 = 4;
@@ -45,9 +45,9 @@ fn is_serializable(accesses: &Accesses, left: u32, latest: [u32; KEYS as usize])
     left == 0 || (0..TRANSACTIONS).filter(|next| left & (1 << *next) != 0).any(runs_next)
 }
 
-fn holds(accesses: &Accesses, model: Model, patience: u64, infers: bool) -> Option<bool> {
+fn holds(accesses: &Accesses, model: Level, patience: u64, infers: bool) -> Option<bool> {
     let effort = Effort { patience, infers, seeks_violation: true };
-    match search(accesses, model.into(), effort, &Budget::new(Limits::default())).unwrap() {
+    match search(accesses, model, effort, &Budget::new(Limits::default())).unwrap() {
         Answer::Holds => Some(true),
         Answer::Violated(_) => Some(false),
         Answer::Stalled => None,
@@ -56,7 +56,7 @@ fn holds(accesses: &Accesses, model: Model, patience: u64, infers: bool) -> Opti
 
 #[test]
 fn inference_and_stalls_change_no_answer() {
-    use Model::*;
+    use Level::*;
     let mut random = ChaCha8Rng::seed_from_u64(9);
     let (mut serializable, mut stalls) = (0, 0);
     for _ in 0..2_000 {

@@ -20,7 +20,6 @@ mod proof;
 use super::accesses::Accesses;
 use super::graph::compress;
 use super::level::Level;
-use super::model::Model;
 use super::parse::{INITIAL, NONE};
 use super::topological;
 use crate::limits::{Limits, Spent};
@@ -31,7 +30,7 @@ const WORK_PER_TRANSACTION: usize = 8;
 
 /// Whether [`violation`] decides the level.
 pub(super) fn decides(level: Level) -> bool {
-    Level::StrongSessionCausal.implies(level) && level.implies(Model::ReadCommitted)
+    Level::StrongSessionCausal.implies(level) && level.implies(Level::ReadCommitted)
 }
 
 /// A cycle that violates the level, or one read of an overwritten initial value. From read atomic
@@ -53,8 +52,8 @@ fn violation_within(
     visits: usize,
 ) -> Result<Option<Vec<Dependency>>, Spent> {
     let mut graph = CommitGraph::new(accesses, level);
-    if level.implies(Model::MonotonicAtomicView) && !graph.is_transitive {
-        atomic::from_reads(accesses, level.implies(Model::ReadAtomic), &mut graph.forced);
+    if level.implies(Level::MonotonicAtomicView) && !graph.is_transitive {
+        atomic::from_reads(accesses, level.implies(Level::ReadAtomic), &mut graph.forced);
         if graph.has_sessions {
             atomic::from_sessions(accesses, &mut graph.forced);
         }
@@ -135,7 +134,7 @@ impl<'a> CommitGraph<'a> {
         CommitGraph {
             accesses,
             has_sessions: level.has_sessions(),
-            is_transitive: level.implies(Model::Causal),
+            is_transitive: level.implies(Level::Causal),
             forced: Vec::new(),
             starts: Vec::new(),
             edges: Vec::new(),

@@ -74,7 +74,7 @@ fn clocks_and_bit_sets_agree_with_the_definition() {
     let mut counts = [[0; 2]; 2];
     for _ in 0..4_000 {
         let accesses = history(&mut random);
-        for level in [Model::Causal.into(), Level::StrongSessionCausal] {
+        for level in [Level::Causal, Level::StrongSessionCausal] {
             let expected = is_causal(&accesses, level.has_sessions());
             counts[usize::from(level.has_sessions())][usize::from(expected)] += 1;
             // The clocks at once, after a round of bit sets, and never.

@@ -77,7 +77,6 @@ pub fn isolation(
 
 #[cfg(test)]
 mod tests {
-    use splitbrain_checkers::transactions::Model;
 
     use super::*;
     use crate::synthetic::isolation::*;
@@ -98,7 +97,7 @@ mod tests {
     fn part_of_a_run_keeps_nothing_and_refutes_all_the_same() {
         let part = of("list-append", Some("the run was killed")).unwrap();
         assert_eq!(part.strongest(), Vec::<&Level>::new());
-        assert_eq!(part.weakest_refuted()[0].level, Model::RepeatableRead);
+        assert_eq!(part.weakest_refuted()[0].level, transactions::Level::RepeatableRead);
         assert!(part.levels[0].because.contains("killed"));
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use splitbrain_analysis::synthetic;
 use splitbrain_analysis::synthetic::isolation::write_skew;
 pub use splitbrain_analysis::synthetic::summary as run;
-use splitbrain_checkers::transactions::Model as Level;
+use splitbrain_checkers::transactions::Level;
 use splitbrain_checkers::verdict::Kind;
 use splitbrain_plan::{Claim, Promise, RowLabels};
 

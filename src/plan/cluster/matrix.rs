@@ -7,7 +7,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::ladder::Model;
-use splitbrain_checkers::transactions::Model as Level;
+use splitbrain_checkers::transactions::Level;
 use splitbrain_checkers::verdict::Kind as Verdict;
 use splitbrain_spec::built_in::{self, for_any_target, is_listed};
 use splitbrain_spec::{Behaviour, word};

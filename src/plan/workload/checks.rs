@@ -175,7 +175,7 @@ impl Items<'_> {
         let own = self.known.iter().find(|(known, _)| Some(*known) == name).map(|(_, it)| *it);
         let level =
             Level::all().find(|level| level.name() == word && self.draft.has_transactions());
-        own.or(level.map(Check::of_level))
+        own.or(level.map(Check::Isolation))
     }
 
     fn add(&mut self, check: Check, bytes: &Range<usize>) {
@@ -279,7 +279,7 @@ impl Items<'_> {
             return None;
         }
         let levels: Vec<_> = Level::all().map(|level| (level.name(), level)).collect();
-        self.add(Check::of_level(self.reader.word(value, ISOLATION, &levels)?), key_bytes);
+        self.add(Check::Isolation(self.reader.word(value, ISOLATION, &levels)?), key_bytes);
         Some(())
     }
 }

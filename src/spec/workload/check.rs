@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use splitbrain_checkers::registry;
-use splitbrain_checkers::transactions::{Level, Model as Isolation};
+use splitbrain_checkers::transactions::Level;
 use splitbrain_workload::{DataType, Properties};
 
 /// The checks that a workload can ask for.
@@ -31,11 +31,10 @@ pub enum Check {
     Convergent,
     Available,
     Durable,
-    /// Another model of the data type, by its name in the checkers' registry, or an isolation level
-    /// that the next variant cannot express.
+    /// Another model of the data type, by its name in the checkers' registry.
     Model(&'static str),
     /// What transactions were promised.
-    Isolation(Isolation),
+    Isolation(Level),
 }
 
 impl Check {
@@ -76,17 +75,9 @@ impl Check {
         common.chain(models.map(|name| (name, Check::Model(name)))).collect()
     }
 
-    /// The check of an isolation level.
-    pub fn of_level(level: Level) -> Check {
-        match level {
-            Level::Model(model) => Check::Isolation(model),
-            level => Check::Model(level.name()),
-        }
-    }
-
     /// The isolation level that it checks, if any.
     pub fn level(self) -> Option<Level> {
-        Level::find(self.as_str()).filter(|level| Check::of_level(*level) == self)
+        if let Check::Isolation(level) = self { Some(level) } else { None }
     }
 
     /// The name in a workload.
@@ -114,7 +105,7 @@ impl<'de> Deserialize<'de> for Check {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Check, D::Error> {
         let name = String::deserialize(deserializer)?;
         let check = match name.strip_prefix(ISOLATION) {
-            Some(name) => Level::find(name).map(Check::of_level),
+            Some(name) => Level::find(name).map(Check::Isolation),
             None => {
                 let common = Check::COMMON.iter().find(|(common, _)| *common == name);
                 let model = || registry::find(&name).map(|checker| Check::Model(checker.name));

@@ -1,6 +1,6 @@
 //! Compares the isolation levels that a workload checks with the one that its target promises.
 
-use splitbrain_checkers::transactions::{Level, Model, Workload};
+use splitbrain_checkers::transactions::{Level, Workload};
 use splitbrain_support::text;
 
 use crate::RunSpec;
@@ -8,21 +8,21 @@ use crate::config::remedy::ActualSettings;
 
 impl RunSpec {
     /// The checked levels that `promised` does not imply.
-    pub fn levels_beyond(&self, promised: Model) -> Vec<Level> {
+    pub fn levels_beyond(&self, promised: Level) -> Vec<Level> {
         let is_checked = |level: &Level| {
             self.workload.checks.iter().any(|check| match Workload::of(check.as_str()) {
-                Some(_) => *level == Model::Serializable,
+                Some(_) => *level == Level::Serializable,
                 None => check.level() == Some(*level),
             })
         };
-        Level::all().filter(is_checked).filter(|it| !Level::from(promised).implies(*it)).collect()
+        Level::all().filter(is_checked).filter(|it| !promised.implies(*it)).collect()
     }
 
     /// Explains that a correct server can fail the run, with the setting that makes the check hold, or else
     /// the lines that check the server's promise.
     pub fn isolation_warning(&self) -> Option<String> {
         let promised = self.decisions.promised_isolation?;
-        let label = |level: Level| match level == Model::RepeatableRead {
+        let label = |level: Level| match level == Level::RepeatableRead {
             true => format!("`{}` (no write skew)", level.name()),
             false => format!("`{}`", level.name()),
         };

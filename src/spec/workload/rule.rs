@@ -1,7 +1,7 @@
 //! What must hold in a run: a lost write, or replicas that stay different, fail it unless that very thing is allowed
 //! by name. `check`, `assume` and a verdict only say what reads may return.
 
-use splitbrain_checkers::transactions::Model;
+use splitbrain_checkers::transactions::Level;
 use splitbrain_workload::final_reads::Patience;
 
 use super::expect::{self, Amount, Limit, Quantity};
@@ -87,7 +87,7 @@ impl WorkloadSpec {
     /// The checked model under which two writes of a register may take effect against their real-time order.
     pub fn weak_model(&self) -> Option<Check> {
         let is_weak = |check: &Check| match (check, check.level()) {
-            (_, Some(level)) => !level.implies(Model::ParallelSnapshotIsolation),
+            (_, Some(level)) => !level.implies(Level::ParallelSnapshotIsolation),
             // Together with `durable`, it is `convergent`.
             (&Check::EVENTUAL, _) => !self.lists_durability(),
             (Check::Model(_), _) => self.data_type.is_of_registers(),

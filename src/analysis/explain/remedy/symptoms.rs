@@ -6,7 +6,7 @@ use splitbrain_checkers::bank::BANK;
 use splitbrain_checkers::history::{Name, Operation, Outcome, Time};
 use splitbrain_checkers::ladder;
 use splitbrain_checkers::partition::Partition;
-use splitbrain_checkers::transactions::{Level, Model};
+use splitbrain_checkers::transactions::Level;
 use splitbrain_faults::{FaultRecord, wipe};
 use splitbrain_spec::config::remedy::{Effect, Location, Remedy, Symptom};
 use splitbrain_spec::workload::expect::Quantity;
@@ -250,7 +250,7 @@ fn has_allowed_anomalies(run: &RunData, remedy: &Remedy) -> bool {
         // A bank keeps its total under snapshot isolation. Its history shows no weaker level, and no
         // lost write, so a fault may be the cause instead.
         None if failures.iter().any(|it| it.def.name == BANK.name) => {
-            let level = Level::from(Model::SnapshotIsolation);
+            let level = Level::SnapshotIsolation;
             (vec![level], !keeps.implies(level) && is_violated_before_faults(run))
         }
         None => return false,

@@ -21,7 +21,7 @@ pub fn run_packed(
     wants_notes: bool,
 ) -> (Finding, Vec<String>) {
     let (history, begun) = (&reading.history, Instant::now());
-    let level = Level::selected(checker, options.isolation);
+    let level = checker.level(options.isolation);
     let check = level.map_or(checker.check, Level::name);
     if let Some(finding) = incomplete(check, history.len(), &reading.problems) {
         return (finding, Vec::new());

@@ -7,7 +7,7 @@ use splitbrain_checkers::checker::{Checker, Options};
 use splitbrain_checkers::history::{Operation, Value};
 use splitbrain_checkers::invariants::INVARIANTS;
 use splitbrain_checkers::registry;
-use splitbrain_checkers::transactions::{Level, Model};
+use splitbrain_checkers::transactions::Level;
 use splitbrain_spec::{Check, RunSpec};
 
 use super::{
@@ -53,8 +53,8 @@ pub(super) fn of_checker(checker: &Checker) -> CheckDef {
 }
 
 fn of_level(level: Level) -> CheckDef {
-    let label = if level.implies(Model::Serializable) { Label::Negated } else { Label::Violated };
-    entry(level.name(), Check::of_level(level), label)
+    let label = if level.implies(Level::Serializable) { Label::Negated } else { Label::Violated };
+    entry(level.name(), Check::Isolation(level), label)
 }
 
 /// A workload with an invariant of its own is about that invariant.
@@ -81,7 +81,7 @@ pub(crate) fn checker_of(
     let (own, request) = (linearizable::checker(plan), def.request?);
     let (checker, isolation) = match (def.role, request.level()) {
         (Role::LINEARIZABILITY, _) => return Some((own, base)),
-        (Role::Model(_), Some(level)) => level.select(own),
+        (Role::Model(_), Some(level)) => (own, Some(level)),
         (Role::Model(_), None) => (registry::find(request.as_str())?, None),
         _ => return None,
     };

@@ -1,5 +1,5 @@
 use splitbrain_checkers::registry;
-use splitbrain_checkers::transactions::{Level, Model};
+use splitbrain_checkers::transactions::Level;
 use splitbrain_spec::workload::check::IMPLICIT_CHECKS;
 
 use super::*;
@@ -8,7 +8,7 @@ use super::*;
 fn every_check_that_a_workload_can_request_has_one_entry() {
     let common = [Check::Linearizable, Check::Convergent, Check::Available, Check::Durable];
     let models = registry::CHECKERS.iter().map(|checker| Check::Model(checker.name));
-    for check in common.into_iter().chain(models).chain(Level::all().map(Check::of_level)) {
+    for check in common.into_iter().chain(models).chain(Level::all().map(Check::Isolation)) {
         let all = CHECKS.into_iter().chain(MODELS.iter());
         assert_eq!(all.filter(|def| def.request == Some(check)).count(), 1, "{check:?}");
     }
@@ -46,8 +46,8 @@ fn a_stored_name_finds_its_role() {
 #[test]
 fn only_the_serializable_levels_are_adjectives() {
     for level in Level::all() {
-        let is_negated = requested(&[Check::of_level(level)])[0].label == Label::Negated;
-        assert_eq!(is_negated, level.name().ends_with(Model::Serializable.name()), "{level:?}");
+        let is_negated = requested(&[Check::Isolation(level)])[0].label == Label::Negated;
+        assert_eq!(is_negated, level.name().ends_with(Level::Serializable.name()), "{level:?}");
     }
 }
 

@@ -191,7 +191,7 @@ fn an_anomaly_names_the_configured_level_and_attributes_no_promise() {
     let mut data = expecting(synthetic::consistent(), Kind::Inconclusive, &[]);
     data.isolation = Some(crate::synthetic::isolation::write_skew());
     data.scope.settings.insert("isolation".into(), "read-committed".into());
-    let level = splitbrain_checkers::transactions::Model::Serializable;
+    let level = splitbrain_checkers::transactions::Level::Serializable;
     data.plan.workload.checks = vec![Check::Isolation(level)];
     data.findings =
         vec![CheckResult { def: checks::select(&data.plan)[0], ..violated("serializable") }];

@@ -311,7 +311,7 @@ fn a_verdict_is_labelled_by_the_design_that_got_it() {
 
 #[test]
 fn a_note_or_a_counterexample_qualifies_a_promised_isolation_level() {
-    use splitbrain_checkers::transactions::Model as Level;
+    use splitbrain_checkers::transactions::Level;
     let mut row = sample::isolated();
     row.note = Some("not promised across nodes".into());
     let words = isolation::words(&row);

@@ -20,7 +20,7 @@ use splitbrain_checkers::format::{
     Alternative, FormatError, PackedReading, Parsed, Problem, ProblemKind,
 };
 use splitbrain_checkers::history::{History, Outcome, Value};
-use splitbrain_checkers::transactions::{Level, prove_plume};
+use splitbrain_checkers::transactions::prove_plume;
 
 use super::{
     Answer, Completions, Examined, Refusal, Request, alternatives, beginning, examine,
@@ -182,8 +182,7 @@ fn prove(
     arguments: &CheckArgs,
     more_notes: &[String],
 ) -> Option<Summary> {
-    let (level, limits) =
-        (Level::selected(checker, arguments.isolation_option())?, super::limits(arguments));
+    let (level, limits) = (checker.level(arguments.isolation)?, super::limits(arguments));
     let finding = within(arguments.time_limit, limits, |it| prove_plume(table, level, &it))?;
     let (ok, fail) = table.outcomes();
     Some(Summary {
@@ -279,8 +278,7 @@ mod tests {
                 let line =
                     [&["splitbrain", "check", file.path().to_str().unwrap()][..], flags].concat();
                 let arguments = arguments_of(line);
-                let (checker, arguments) =
-                    (arguments.checker().unwrap(), Request::from(&arguments));
+                let (checker, arguments) = (arguments.model.unwrap(), Request::from(&arguments));
                 let checked = check(file.path(), checker, &arguments, true).unwrap();
                 let general = examine(
                     read_with(text.as_bytes(), &arguments.mapping).unwrap(),

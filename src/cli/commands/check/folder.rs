@@ -380,7 +380,7 @@ mod tests {
         let arguments =
             ["splitbrain", "check", "--model", "register", store.path().to_str().unwrap()];
         let arguments = arguments_of(arguments);
-        assert_eq!(check(arguments.checker().unwrap(), &Request::from(&arguments)), Exit::Valid);
+        assert_eq!(check(arguments.model.unwrap(), &Request::from(&arguments)), Exit::Valid);
     }
 
     #[test]

@@ -97,7 +97,7 @@ pub(in crate::cli) fn command(flags: &CheckArgs) -> Exit {
 fn execute(arguments: &Request<'_>) -> Exit {
     let html = arguments.html;
     memory::exit_when_exhausted(Exit::BadArguments);
-    let Some(checker) = arguments.checker().or(arguments.program.map(|_| &program::LABEL)) else {
+    let Some(checker) = arguments.model.or(arguments.program.map(|_| &program::LABEL)) else {
         return refuse(which_model(&arguments.history));
     };
     let checker = checker.standalone();
@@ -252,8 +252,7 @@ fn examine(
     let operations = &reading.history.operations;
     let is_presumed = |it: &&Operation| it.error.as_deref() == Some(PRESUMED_MISMATCH);
     notes.extend(mismatch_note(operations.iter().filter(is_presumed).count(), checker, arguments));
-    let check =
-        Level::selected(checker, arguments.isolation_option()).map_or(checker.check, Level::name);
+    let check = checker.level(arguments.isolation).map_or(checker.check, Level::name);
     if let Some(finding) = incomplete(check, operations.len(), &reading.problems) {
         return Ok(Examined { reading, finding, notes, alternatives });
     }
@@ -297,7 +296,7 @@ fn beginning<'a>(arguments: &'a CheckArgs, notes: &[String]) -> &'a Beginning {
 
 /// Other tools include session order in read atomic and causal, so a pass here could mislead.
 fn session_note(finding: &Finding, checker: &Checker, arguments: &CheckArgs) -> Option<String> {
-    let stronger = Level::selected(checker, arguments.isolation_option())?.with_sessions()?.name();
+    let stronger = checker.level(arguments.isolation)?.with_sessions()?.name();
     finding
         .validity
         .is_valid()
@@ -313,7 +312,7 @@ fn options(arguments: &CheckArgs, clock: Clock) -> Options<'static> {
         initial,
         observe_failed_cas: arguments.observe_failed_cas,
         negative_balances: arguments.negative_balances,
-        isolation: arguments.isolation_option(),
+        isolation: arguments.isolation,
         clock,
         limits: limits(arguments),
     }

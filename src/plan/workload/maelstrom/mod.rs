@@ -131,7 +131,7 @@ impl MaelstromRun<'_> {
         }
         if let Some(level) = chosen(&self.request.set, ISOLATION).and_then(Level::find) {
             match workload.checks.iter_mut().find(|check| check.level().is_some()) {
-                Some(check) => *check = Check::of_level(level),
+                Some(check) => *check = Check::Isolation(level),
                 None => self.refuse(ISOLATION, "the workload checks no isolation level"),
             }
         }

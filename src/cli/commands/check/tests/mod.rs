@@ -40,7 +40,7 @@ fn try_answer(history: &str, flags: &str) -> Result<Json, String> {
     let line = ["splitbrain", "check", file.path().to_str().unwrap(), "--model"];
     let flags = arguments_of(line.into_iter().chain(flags.split_whitespace()));
     let request = Request { mapping: flags.mapping.load().unwrap(), ..Request::from(&flags) };
-    match compact::check(file.path(), request.checker().unwrap().standalone(), &request, false) {
+    match compact::check(file.path(), request.model.unwrap().standalone(), &request, false) {
         Ok(checked) => Ok(serde_json::to_value(checked.answer()).unwrap()),
         Err(refusal) => Err(refusal.to_string()),
     }
