@@ -11,10 +11,10 @@
 //! - one row per operation, in JSON, EDN or CSV (`rows.rs`)
 //! - the text format of Plume, PolySI and AWDIT ([`plume`])
 //!
-//! Each may be UTF-8 or UTF-16 and have comments and blank lines (`text.rs`). Whatever can be read
-//! is read; what cannot is a [`Problem`] with its line. A history whose end is missing is a history
-//! of the time before. The order of events is that of `order.rs`. A [`Stream`] reads a long
-//! file in blocks, which the caller can parse in parallel.
+//! Each may be UTF-8, or UTF-16 with a byte order mark, and have comments and blank lines (`text.rs`).
+//! Whatever can be read is read; what cannot is a [`Problem`] with its line. A history whose end is
+//! missing is a history of the time before. The order of events is that of `order.rs`. A [`Stream`]
+//! reads a long file in blocks, which the caller can parse in parallel.
 //!
 //! For another tool's file, use [`read_with`] and [`Parsed::fit`]. They take a [`Mapping`], and report
 //! everything that was not understood and could change the verdict. [`suggest_flags`] proposes a mapping.
@@ -148,6 +148,10 @@ pub enum FormatError {
     #[error("the file is UTF-16; convert it with `iconv -f UTF-16 -t UTF-8 FILE`")]
     Utf16,
     #[error(
+        "{file} is UTF-16 without a byte order mark; convert it with `iconv -f {encoding} -t UTF-8 FILE`"
+    )]
+    UnmarkedUtf16 { file: String, encoding: &'static str },
+    #[error(
         "not a history: the file starts with `{beginning}`. Supported formats: JSON Lines \
          ({{\"index\":0,\"time\":...), a JSON array of such events, Jepsen's EDN ({{:type :invoke, \
          ...), history.txt and log (0 :invoke :read nil), CSV with a header \
@@ -173,6 +177,7 @@ pub fn read(bytes: &[u8]) -> Result<Reading, FormatError> {
 /// # Errors
 /// None of the formats.
 pub fn detect(bytes: &[u8]) -> Result<Format, FormatError> {
+    text::reject_unmarked_utf16(bytes)?;
     if text::utf16(bytes).is_some() {
         return Err(FormatError::Utf16);
     }

@@ -146,7 +146,7 @@ pub fn read_recorded(bytes: &[u8]) -> Result<Recorded, FormatError> {
 /// # Errors
 /// As [`read`](super::read).
 pub fn read_with(bytes: &[u8], mapping: &Mapping) -> Result<Parsed, FormatError> {
-    let (text, note) = content(bytes, mapping);
+    let (text, note) = content(bytes, mapping)?;
     if plume::is_plume(&text) {
         return plume::Table::parse(&text).into_recorded().map(Parsed::from);
     }
@@ -160,16 +160,20 @@ pub fn read_with(bytes: &[u8], mapping: &Mapping) -> Result<Parsed, FormatError>
 }
 
 /// The file in UTF-8 without its skipped lines and its envelope, and the note on the envelope.
-fn content<'b>(bytes: &'b [u8], mapping: &Mapping) -> (Cow<'b, [u8]>, Option<String>) {
-    envelope::remove(text::without_head(text::decode(bytes), mapping.skip_lines), mapping)
+fn content<'b>(
+    bytes: &'b [u8],
+    mapping: &Mapping,
+) -> Result<(Cow<'b, [u8]>, Option<String>), FormatError> {
+    Ok(envelope::remove(text::without_head(text::decode(bytes)?, mapping.skip_lines), mapping))
 }
 
 /// Collects the times of these files, if they are compared as text.
 fn rank_times<'b>(files: impl IntoIterator<Item = &'b [u8]>, mapping: &Arc<Mapping>) -> Ranks {
     let mut keys = Vec::new();
     for bytes in files.into_iter().filter(|_| mapping.order == Some(Order::Text)) {
-        let (text, _) = content(bytes, mapping);
-        if let Ok(form) = form(&text, mapping) {
+        if let Ok((text, _)) = content(bytes, mapping)
+            && let Ok(form) = form(&text, mapping)
+        {
             let chunk = form.parse(&text::without_comments(text), mapping, &Ranks::default());
             keys.extend(chunk.ranks.unranked);
         }
@@ -181,7 +185,8 @@ fn rank_times<'b>(files: impl IntoIterator<Item = &'b [u8]>, mapping: &Arc<Mappi
 /// of them at once is a client of each. Files that are no histories are passed over and named.
 ///
 /// # Errors
-/// As [`read`](super::read) of the first file, if none is a history.
+/// As [`read`](super::read) of the first file, if none is a history. Also if any file is UTF-16
+/// without a byte order mark.
 pub fn read_together(
     files: impl IntoIterator<Item = (String, Vec<u8>)>,
 ) -> Result<Recorded, FormatError> {
@@ -209,7 +214,13 @@ pub fn read_together_with(
     };
     let ranks = rank_times(kept.iter().map(|(_, bytes)| bytes.as_slice()), &mapping);
     for (name, bytes) in kept.into_iter().chain(files) {
-        let (text, note) = content(&bytes, &mapping);
+        // A file that cannot be decoded is not skipped, because it may have a client's events.
+        let (text, note) = content(&bytes, &mapping).map_err(|mut error| {
+            if let FormatError::UnmarkedUtf16 { file, .. } = &mut error {
+                file.clone_from(&name);
+            }
+            error
+        })?;
         // A client's file must not be skipped because all of its events are malformed.
         let has_events = text.windows(6).any(|word| word == b"invoke" || word == b"\"Input");
         if histories.is_empty() {

@@ -35,9 +35,9 @@ impl Record {
     }
 }
 
-/// The whole lines in the first 64 KiB of a file, without comments.
+/// The whole lines in the first 64 KiB of a file, without comments. Empty if it cannot be decoded.
 pub(super) fn head(start: &[u8]) -> Vec<u8> {
-    let text = text::decode(&start[..start.len().min(SAMPLE_BYTES)]);
+    let text = text::decode(&start[..start.len().min(SAMPLE_BYTES)]).unwrap_or_default();
     let mut text = text::without_comments(text).into_owned();
     if start.len() > SAMPLE_BYTES {
         let end = text.iter().rposition(|byte| *byte == b'\n');

@@ -92,6 +92,7 @@ impl Stream {
         if matches!(mapping.order, Some(Order::Time | Order::Text))
             || mapping.skip_lines > 0
             || text::utf16(start).is_some()
+            || text::reject_unmarked_utf16(start).is_err()
             || plume::is_plume(start)
             || Envelope::find(text::without_mark(start), mapping).is_some()
         {

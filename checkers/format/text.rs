@@ -2,17 +2,26 @@
 
 use std::borrow::Cow;
 
-/// UTF-8 without its mark, also from UTF-16. Lines that end in a carriage return alone get a line
+use encoding_rs::{Encoding, UTF_8};
+
+use super::FormatError;
+
+/// UTF-8 without its byte order mark, also from UTF-16. Lines that end in a carriage return alone get a line
 /// feed.
-pub(super) fn decode(bytes: &[u8]) -> Cow<'_, [u8]> {
+pub(super) fn decode(bytes: &[u8]) -> Result<Cow<'_, [u8]>, FormatError> {
+    reject_unmarked_utf16(bytes)?;
     let mut text = match utf16(bytes) {
-        Some(unit) => Cow::Owned(from_utf16(bytes, unit)),
+        // A truncated file may end in half a code unit.
+        Some(encoding) => {
+            Cow::Owned(encoding.decode(&bytes[..bytes.len() & !1]).0.into_owned().into_bytes())
+        }
+        // The parsers validate UTF-8, so a large file is neither copied nor validated here.
         None => Cow::Borrowed(without_mark(bytes)),
     };
     if !text.contains(&b'\n') && text.contains(&b'\r') {
         text.to_mut().iter_mut().filter(|byte| **byte == b'\r').for_each(|byte| *byte = b'\n');
     }
-    text
+    Ok(text)
 }
 
 /// Makes the first lines blank, so that every line keeps its number.
@@ -74,22 +83,19 @@ pub fn without_mark(bytes: &[u8]) -> &[u8] {
     bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes)
 }
 
-/// How UTF-16 has its units, if it is that: by its mark, or since every text that we read begins
-/// with ASCII.
-pub(super) fn utf16(bytes: &[u8]) -> Option<fn([u8; 2]) -> u16> {
-    match bytes {
-        [0xff, 0xfe, ..] | [1..=127, 0, 1..=127, 0, ..] => Some(u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, 1..=127, 0, 1..=127, ..] => Some(u16::from_be_bytes),
-        _ => None,
-    }
+/// The encoding, if the bytes begin with a byte order mark of UTF-16.
+pub(super) fn utf16(bytes: &[u8]) -> Option<&'static Encoding> {
+    Encoding::for_bom(bytes).map(|(encoding, _)| encoding).filter(|it| *it != UTF_8)
 }
 
-fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Vec<u8> {
-    let (pairs, _) = bytes.as_chunks::<2>();
-    let text: String = char::decode_utf16(pairs.iter().map(|pair| unit(*pair)))
-        .map(|read| read.unwrap_or(char::REPLACEMENT_CHARACTER))
-        .collect();
-    text.strip_prefix('\u{feff}').unwrap_or(&text).as_bytes().to_vec()
+/// Every format begins with ASCII, in which UTF-16 makes every other byte zero.
+pub(super) fn reject_unmarked_utf16(bytes: &[u8]) -> Result<(), FormatError> {
+    let encoding = match bytes.first_chunk().map(|start| start.map(|byte| byte == 0)) {
+        Some([false, true, false, true]) => "UTF-16LE",
+        Some([true, false, true, false]) => "UTF-16BE",
+        _ => return Ok(()),
+    };
+    Err(FormatError::UnmarkedUtf16 { file: "the file".into(), encoding })
 }
 
 /// Whether a line, without white space around it, is a comment: `# ...`, `// ...`, `; ...`, or the
@@ -130,12 +136,11 @@ mod tests {
             marked.as_bytes().to_vec(),
             units(&marked, u16::to_le_bytes),
             units(&marked, u16::to_be_bytes),
-            units(text, u16::to_le_bytes),
-            units(text, u16::to_be_bytes),
+            [units(&marked, u16::to_le_bytes), vec![b'{']].concat(),
         ] {
-            assert_eq!(decode(&bytes), text.as_bytes());
+            assert_eq!(decode(&bytes).unwrap(), text.as_bytes());
         }
-        assert_eq!(decode(b"1\r2\r"), b"1\n2\n".as_slice());
+        assert_eq!(decode(b"1\r2\r").unwrap(), b"1\n2\n".as_slice());
     }
 
     #[test]

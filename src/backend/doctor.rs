@@ -383,13 +383,7 @@ fn cores() -> Check {
 }
 
 fn memory() -> Check {
-    let text = fs::read_to_string("/proc/meminfo").unwrap_or_default();
-    memory_check(available_kibibytes(&text))
-}
-
-fn available_kibibytes(meminfo: &str) -> Option<u64> {
-    let line = meminfo.lines().find(|line| line.starts_with("MemAvailable:"))?;
-    line.split_whitespace().nth(1)?.parse().ok()
+    memory_check(splitbrain_support::memory::available().map(|bytes| bytes >> 10))
 }
 
 fn memory_check(kibibytes: Option<u64>) -> Check {
@@ -398,7 +392,7 @@ fn memory_check(kibibytes: Option<u64>) -> Check {
         return Check::not(
             Status::Warn,
             name,
-            "MemAvailable is missing from /proc/meminfo",
+            "cannot read MemAvailable from /proc/meminfo",
             "check with `free`",
         );
     };
@@ -470,9 +464,7 @@ mod tests {
     }
 
     #[test]
-    fn memory_is_read_and_judged() {
-        let text = "MemTotal:  24684084 kB\nMemFree: 5 kB\nMemAvailable:   786432 kB\n";
-        assert_eq!(available_kibibytes(text), Some(786_432));
+    fn little_memory_is_a_warning() {
         let check = memory_check(Some(786_432));
         assert_eq!((check.status, &*check.found), (Status::Warn, "0.8 GiB available"));
         assert_eq!(memory_check(Some(8 << 20)).status, Status::Ok);

@@ -68,7 +68,8 @@ impl MemoryGroups {
     /// Why this machine or this user cannot have them.
     pub fn make(nodes: &[Name]) -> Result<MemoryGroups, String> {
         let needed = LIMIT * nodes.len() as u64;
-        let free = available(&read(Path::new("/proc/meminfo"))?);
+        let free = splitbrain_support::memory::available()
+            .ok_or("cannot read MemAvailable from /proc/meminfo")?;
         if free < needed {
             let (needed, free) = (needed >> 20, free >> 20);
             return Err(format!("{needed} MiB are required, but only {free} MiB are free"));
@@ -282,13 +283,6 @@ fn read(file: &Path) -> Result<String, String> {
     fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()))
 }
 
-/// Bytes that programs can still have, by `/proc/meminfo`.
-fn available(meminfo: &str) -> u64 {
-    let line = meminfo.lines().find_map(|line| line.strip_prefix("MemAvailable:"));
-    let kibibytes = line.and_then(|line| line.trim().strip_suffix(" kB")?.parse::<u64>().ok());
-    kibibytes.unwrap_or(0) << 10
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -349,11 +343,5 @@ mod tests {
         let left = make(format!("{PREFIX}{}-n1", u32::MAX));
         assert_eq!(remove_left(top.path()), [left]);
         assert!(own.exists() && top.path().join("user.slice").exists());
-    }
-
-    #[test]
-    fn what_is_free_is_read_in_bytes() {
-        assert_eq!(available("MemTotal: 9 kB\nMemAvailable:     2048 kB\n"), 2 << 20);
-        assert_eq!(available(""), 0);
     }
 }

@@ -33,6 +33,7 @@ pub(super) fn exempt_directory(target_dir: Option<&Path>) -> Option<PathBuf> {
 impl PrivateTmp {
     /// Returns the directories that stay shared with the host because the kernel refused an overlay.
     pub fn create(node: &str, target_dir: Option<&Path>) -> io::Result<Vec<PathBuf>> {
+        // `procfs` leaves spaces escaped, and fails on any path that is not UTF-8.
         let table = fs::read("/proc/self/mounts")?;
         let mount_point = |line: &str| Some(line.split(' ').nth(1)?.replace("\\040", " ").into());
         let mount_points =

@@ -148,17 +148,11 @@ pub struct Machine {
 impl Machine {
     /// This machine, as the kernel tells it.
     pub fn here() -> Machine {
-        let read = |path: &str| fs::read_to_string(path).unwrap_or_default();
-        let kib = read("/proc/meminfo")
-            .lines()
-            .find_map(|line| {
-                line.strip_prefix("MemTotal:")?.split_whitespace().next()?.parse().ok()
-            })
-            .unwrap_or(0_u64);
+        let kernel = fs::read_to_string("/proc/sys/kernel/osrelease").unwrap_or_default();
         Machine {
             cores: std::thread::available_parallelism().map_or(1, usize::from),
-            memory_mib: kib / 1024,
-            kernel: read("/proc/sys/kernel/osrelease").trim().to_string(),
+            memory_mib: splitbrain_support::memory::total().unwrap_or(0) >> 20,
+            kernel: kernel.trim().to_string(),
         }
     }
 }

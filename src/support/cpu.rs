@@ -10,7 +10,7 @@ use nix::sched::{CpuSet, sched_getaffinity};
 use nix::unistd::Pid;
 
 /// The unit of the times in `/proc` (`USER_HZ`).
-pub const TICK: Duration = Duration::from_millis(10);
+pub(crate) const TICK: Duration = Duration::from_millis(10);
 
 /// The CPUs that this process may use.
 #[derive(Debug)]
@@ -59,6 +59,7 @@ impl Cpus {
 
     /// `None` without `/proc/stat`.
     pub fn read(&self) -> Option<Reading> {
+        // `procfs` drops the numbers of the CPUs, which differ from their positions if one is offline.
         let spare = self.spare_time(&fs::read_to_string("/proc/stat").ok()?)?;
         let used = self.quota.as_ref().and_then(|quota| quota.usage.read()).unwrap_or_default();
         Some(Reading { spare, used })

@@ -7,8 +7,11 @@ use std::path::Path;
 use std::sync::OnceLock;
 
 use nix::sys::resource::{RLIM_INFINITY, Resource, getrlimit};
+use procfs::process::Status;
+use procfs::{Current, Meminfo};
 
 use super::exit::Exit;
+use super::process;
 
 /// The memory that is left under the tightest limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -18,20 +21,29 @@ pub struct Headroom {
     pub source: &'static str,
 }
 
+/// The bytes of memory that the host has.
+pub fn total() -> Option<u64> {
+    Some(Meminfo::current().ok()?.mem_total)
+}
+
+/// The bytes of the host's memory that programs can still get without swapping.
+pub fn available() -> Option<u64> {
+    Meminfo::current().ok()?.mem_available
+}
+
 /// The least of the host's available memory and what the cgroup and the rlimits leave.
 pub fn headroom() -> Headroom {
-    let status = read("/proc/self/status");
-    let rlimit = |resource, used: &str| {
+    let status: Option<Status> = process::read("self", "status");
+    let rlimit = |resource, used_kibibytes: fn(&Status) -> Option<u64>| {
         let (limit, _) = getrlimit(resource).ok().filter(|(soft, _)| *soft != RLIM_INFINITY)?;
-        Some(limit.saturating_sub(field(&status, used)? << 10))
+        Some(limit.saturating_sub(used_kibibytes(status.as_ref()?)? << 10))
     };
-    let available = field(&read("/proc/meminfo"), "MemAvailable:").map(|kibibytes| kibibytes << 10);
     let cgroup = cgroup(&read("/proc/self/cgroup"), Path::new("/sys/fs/cgroup"));
     [
-        (available, "of available memory"),
+        (available(), "of available memory"),
         (cgroup, "left in the cgroup"),
-        (rlimit(Resource::RLIMIT_AS, "VmSize:"), "left under `ulimit -v`"),
-        (rlimit(Resource::RLIMIT_DATA, "VmData:"), "left under `ulimit -d`"),
+        (rlimit(Resource::RLIMIT_AS, |it| it.vmsize), "left under `ulimit -v`"),
+        (rlimit(Resource::RLIMIT_DATA, |it| it.vmdata), "left under `ulimit -d`"),
     ]
     .into_iter()
     .filter_map(|(bytes, source)| Some(Headroom { bytes: bytes?, source }))
@@ -144,6 +156,13 @@ fn exhausted(exit: Exit) -> ! {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_memory_of_this_host_is_read_in_bytes() {
+        let total = total().unwrap();
+        assert_eq!(Some(total >> 10), field(&read("/proc/meminfo"), "MemTotal:"));
+        assert!((1 << 20..=total).contains(&available().unwrap()));
+    }
 
     #[test]
     fn the_tightest_cgroup_limit_counts() {

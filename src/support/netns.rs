@@ -7,18 +7,20 @@ use std::os::unix::fs::MetadataExt;
 use std::time::Duration;
 use std::{fs, io};
 
+use procfs::net::{TcpNetEntries, TcpState, UdpNetEntries};
+use procfs::{FromReadSI, current_system_info};
 use splitbrain_targets::loopback;
 
+use crate::process;
+
 const CONNECT_WITHIN: Duration = Duration::from_secs(3);
-/// `TCP_LISTEN` in the kernel's `tcp_states.h`.
-const LISTEN: &str = "0A";
 
 /// A row of `/proc/PID/net/tcp` or `tcp6`.
-#[derive(Debug, PartialEq, Eq)]
 struct Row {
     local: SocketAddr,
     remote: SocketAddr,
     listens: bool,
+    inode: u64,
 }
 
 /// Ports from here on are usually chosen by the kernel, and change with each start.
@@ -37,16 +39,10 @@ pub fn own_listening_ports() -> BTreeSet<u16> {
 
 /// The local ports of the TCP sockets that these processes have open. They share one namespace.
 pub fn ports_of(processes: &[i32]) -> BTreeSet<u16> {
-    const INODE_COLUMN: usize = 9;
-    let directories = processes.iter().flat_map(|id| fs::read_dir(format!("/proc/{id}/fd")));
-    let files = directories.flatten().flatten().flat_map(|entry| fs::read_link(entry.path()));
-    let files: BTreeSet<String> = files.map(|file| file.to_string_lossy().into()).collect();
-    let port = |line: &str| {
-        let socket = format!("socket:[{}]", line.split_whitespace().nth(INODE_COLUMN)?);
-        Some(row(line).filter(|_| files.contains(&socket))?.local.port())
-    };
-    let mut tables = processes.iter().map(|id| table(id, "tcp") + &table(id, "tcp6"));
-    tables.find(|table| !table.is_empty()).unwrap_or_default().lines().filter_map(port).collect()
+    let sockets = BTreeSet::from_iter(processes.iter().copied().flat_map(process::sockets));
+    // A process that has exited has no table.
+    let rows = processes.iter().map(rows).find(|rows| !rows.is_empty()).unwrap_or_default();
+    rows.iter().filter(|row| sockets.contains(&row.inode)).map(|row| row.local.port()).collect()
 }
 
 /// The addresses with which the namespace of a process has TCP connections, open or recently closed.
@@ -62,9 +58,9 @@ pub fn connections(process: u32) -> BTreeSet<(u16, SocketAddr)> {
 
 /// The ports on which the namespace of a process receives datagrams from outside.
 pub fn udp_ports(process: u32) -> BTreeSet<u16> {
-    let tables = ["udp", "udp6"].map(|name| table(process, name));
-    let rows = tables.iter().flat_map(|table| table.lines().filter_map(row));
-    rows.filter(|row| !row.local.ip().is_loopback()).map(|row| row.local.port()).collect()
+    let tables = ["udp", "udp6"].into_iter().filter_map(|name| sockets(process, name));
+    let bound = tables.flat_map(|UdpNetEntries(rows)| rows).map(|row| canonical(row.local_address));
+    bound.filter(|local| !local.ip().is_loopback()).map(|local| local.port()).collect()
 }
 
 /// The addresses of the namespace of a process, except loopback and link-local ones.
@@ -136,13 +132,6 @@ fn namespace(process: u32) -> Option<u64> {
     fs::metadata(format!("/proc/{process}/net/tcp")).ok().map(|file| file.ino())
 }
 
-/// When a process started, in clock ticks since boot.
-fn start_time(process: u32) -> Option<u64> {
-    let stat = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
-    // Field 22. The name in parentheses is field 2, and may contain anything.
-    stat.rsplit_once(')')?.1.split_whitespace().nth(19)?.parse().ok()
-}
-
 /// The oldest process of the network namespace that serves an address, or `None` if it is on another host.
 ///
 /// Unrelated namespaces and hosts may have the same address. So this opens a connection and looks for its
@@ -162,7 +151,7 @@ pub fn is_pod(process: u32) -> bool {
 
 /// Whether a kubelet runs in the namespace of a process.
 pub fn has_kubelet(process: u32) -> bool {
-    let mut names = members(process).filter_map(super::process::name);
+    let mut names = members(process).filter_map(process::name);
     names.any(|name| name == "kubelet" || name.starts_with("k3s"))
 }
 
@@ -172,47 +161,42 @@ fn members(process: u32) -> impl Iterator<Item = u32> {
 }
 
 fn processes() -> impl Iterator<Item = u32> {
-    let names = fs::read_dir("/proc").into_iter().flatten().flatten().map(|it| it.file_name());
-    names.filter_map(|name| name.to_str()?.parse().ok())
+    process::ids().into_iter().flatten()
 }
 
 /// The oldest process of each network namespace.
 pub fn namespaces() -> impl Iterator<Item = u32> {
     let mut by_age: Vec<(u64, u32)> =
-        processes().filter_map(|id| Some((start_time(id)?, id))).collect();
+        processes().filter_map(|id| Some((process::stat(id)?.starttime, id))).collect();
     by_age.sort_unstable();
     let mut seen = BTreeSet::new();
     (by_age.into_iter().map(|(_, id)| id))
         .filter(move |id| namespace(*id).is_some_and(|namespace| seen.insert(namespace)))
 }
 
-fn table(process: impl Display, name: &str) -> String {
+fn table(process: u32, name: &str) -> String {
     fs::read_to_string(format!("/proc/{process}/net/{name}")).unwrap_or_default()
 }
 
 fn rows(process: impl Display + Copy) -> Vec<Row> {
-    let tables = ["tcp", "tcp6"].map(|name| table(process, name));
-    tables.iter().flat_map(|table| table.lines().filter_map(row)).collect()
+    let tables = ["tcp", "tcp6"].into_iter().filter_map(|name| sockets(process, name));
+    let rows = tables.flat_map(|TcpNetEntries(rows)| rows).map(|row| Row {
+        local: canonical(row.local_address),
+        remote: canonical(row.remote_address),
+        listens: row.state == TcpState::Listen,
+        inode: row.inode,
+    });
+    rows.collect()
 }
 
-fn row(line: &str) -> Option<Row> {
-    let mut fields = line.split_whitespace().skip(1);
-    let (local, remote) = (address(fields.next()?)?, address(fields.next()?)?);
-    Some(Row { local, remote, listens: fields.next()? == LISTEN })
+/// This takes a path, because `procfs` cannot open `thread-self` as a process.
+fn sockets<T: FromReadSI>(process: impl Display, name: &str) -> Option<T> {
+    T::from_file(format!("/proc/{process}/net/{name}"), current_system_info()).ok()
 }
 
-/// `0100007F:094B`: the address as 32-bit words in host byte order, then the port.
-fn address(text: &str) -> Option<SocketAddr> {
-    let (ip, port) = text.split_once(':')?;
-    let mut bytes = Vec::new();
-    for start in (0..ip.len()).step_by(8) {
-        bytes.extend(u32::from_str_radix(ip.get(start..start + 8)?, 16).ok()?.to_ne_bytes());
-    }
-    let ip = match <[u8; 4]>::try_from(&*bytes) {
-        Ok(octets) => IpAddr::from(octets),
-        Err(_) => Ipv6Addr::from(<[u8; 16]>::try_from(&*bytes).ok()?).to_canonical(),
-    };
-    Some(SocketAddr::new(ip, u16::from_str_radix(port, 16).ok()?))
+/// An IPv6 socket shows its IPv4 connections with mapped addresses.
+fn canonical(address: SocketAddr) -> SocketAddr {
+    SocketAddr::new(address.ip().to_canonical(), address.port())
 }
 
 #[cfg(test)]
@@ -221,23 +205,21 @@ mod tests {
 
     use super::*;
 
-    #[cfg(target_endian = "little")]
     #[test]
-    fn rows_of_both_families_are_parsed() {
-        let parsed = |local: &str, remote: &str, listens| {
-            Some(Row { local: local.parse().unwrap(), remote: remote.parse().unwrap(), listens })
-        };
-        assert_eq!(row("  sl  local_address rem_address   st tx_queue"), None);
-        assert_eq!(
-            row("   0: 0100007F:094B 00000000:0000 0A 00000000:00000000"),
-            parsed("127.0.0.1:2379", "0.0.0.0:0", true)
-        );
-        assert_eq!(
-            row(
-                "1: 0000000000000000FFFF00000100580A:094B 0000000000000000FFFF0000FE00580A:9C40 01"
-            ),
-            parsed("10.88.0.1:2379", "10.88.0.254:40000", false)
-        );
+    fn the_sockets_of_a_process_are_listed() {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+        let server = listener.local_addr().unwrap();
+        let client = TcpStream::connect(server).unwrap();
+        let (id, port) = (std::process::id(), client.local_addr().unwrap().port());
+        // A table omits rows if other tests change it while it is read.
+        let soon = |is_listed: &dyn Fn() -> bool| (0..20).any(|_| is_listed());
+        assert!(soon(&|| own_listening_ports().contains(&server.port())));
+        assert!(soon(&|| connections(id).contains(&(port, server))));
+        assert!(soon(&|| ports_of(&[0, id as i32]).is_superset(&[port, server.port()].into())));
+        let udp = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).unwrap();
+        assert!(soon(&|| udp_ports(id).contains(&udp.local_addr().unwrap().port())));
+        let mapped = "[::ffff:10.88.0.1]:2379".parse().unwrap();
+        assert_eq!(canonical(mapped).to_string(), "10.88.0.1:2379");
     }
 
     #[test]

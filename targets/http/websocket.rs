@@ -1,34 +1,29 @@
 //! The client side of a WebSocket (RFC 6455), without extensions.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
+use futures::{SinkExt, StreamExt};
 use hyper::header::{
     CONNECTION, HeaderMap, HeaderValue, SEC_WEBSOCKET_ACCEPT, SEC_WEBSOCKET_EXTENSIONS,
     SEC_WEBSOCKET_KEY, SEC_WEBSOCKET_VERSION, UPGRADE,
 };
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio_tungstenite::WebSocketStream;
+use tokio_tungstenite::tungstenite::error::ProtocolError;
+use tokio_tungstenite::tungstenite::handshake::client::generate_key;
+use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
+use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
+use tokio_tungstenite::tungstenite::{Error, Message};
 
-const FINAL: u8 = 0x80;
-/// The bits that only extensions may set.
-const RESERVED: u8 = 0x70;
-const MASKED: u8 = 0x80;
-const CONTINUATION: u8 = 0x0;
-const TEXT: u8 = 0x1;
-const BINARY: u8 = 0x2;
-const CLOSE: u8 = 0x8;
-const PING: u8 = 0x9;
-const PONG: u8 = 0xA;
-/// The status code of a close after an invalid frame.
-const PROTOCOL_ERROR: u16 = 1002;
+/// A watch that catches up gets many revisions in one frame, which may exceed the library's 16 MiB. Some limit is
+/// needed, because the library allocates the length that a frame announces.
+const MESSAGE_BYTES_MAX: usize = 1 << 30;
+/// The library zeroes this much before each read.
+const READ_BYTES: usize = 8 << 10;
+const CONNECTION_CLOSED: &str = "the server closed the connection";
 
-/// An open WebSocket. All methods are cancel-safe: partial frames stay in its buffers.
+/// An open WebSocket. `send` and `receive` are cancel-safe: partial messages stay in its buffers.
 pub struct WebSocket<S> {
-    stream: S,
-    received: Vec<u8>,
-    /// The fragments so far of the current message.
-    message: Vec<u8>,
-    unsent: Vec<u8>,
-    /// Why it was closed. The close frame has been queued.
+    stream: WebSocketStream<S>,
+    /// Why it was closed.
     closed: Option<String>,
 }
 
@@ -39,7 +34,7 @@ pub struct Handshake {
 
 impl Handshake {
     pub fn random() -> Handshake {
-        Handshake { key: STANDARD.encode(rand::random::<[u8; 16]>()) }
+        Handshake { key: generate_key() }
     }
 
     /// The headers of the request.
@@ -57,7 +52,7 @@ impl Handshake {
         let header = |name| response.get(name).and_then(|it| it.to_str().ok()).unwrap_or_default();
         let problem = if !header(UPGRADE).eq_ignore_ascii_case("websocket") {
             "`Upgrade` is not `websocket`"
-        } else if header(SEC_WEBSOCKET_ACCEPT) != accept(&self.key) {
+        } else if header(SEC_WEBSOCKET_ACCEPT) != derive_accept_key(self.key.as_bytes()) {
             "`Sec-WebSocket-Accept` does not match the key"
         } else if !header(SEC_WEBSOCKET_EXTENSIONS).is_empty() {
             "the server chose an extension, and none is supported"
@@ -68,29 +63,21 @@ impl Handshake {
     }
 }
 
-/// The `Sec-WebSocket-Accept` for a `Sec-WebSocket-Key`.
-pub(super) fn accept(key: &str) -> String {
-    let text = format!("{key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11");
-    STANDARD.encode(ring::digest::digest(&ring::digest::SHA1_FOR_LEGACY_USE_ONLY, text.as_bytes()))
-}
-
 impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
     /// `stream` has completed the [`Handshake`].
-    pub fn new(stream: S) -> WebSocket<S> {
-        WebSocket {
-            stream,
-            received: Vec::new(),
-            message: Vec::new(),
-            unsent: Vec::new(),
-            closed: None,
-        }
+    pub async fn new(stream: S) -> WebSocket<S> {
+        let config = WebSocketConfig::default()
+            .read_buffer_size(READ_BYTES)
+            .max_frame_size(Some(MESSAGE_BYTES_MAX))
+            .max_message_size(Some(MESSAGE_BYTES_MAX));
+        let stream = WebSocketStream::from_raw_socket(stream, Role::Client, Some(config)).await;
+        WebSocket { stream, closed: None }
     }
 
     /// Sends one text message.
     pub async fn send(&mut self, text: &str) -> Result<(), String> {
         self.closed.clone().map_or(Ok(()), Err)?;
-        self.queue(TEXT, text.as_bytes());
-        self.flush().await
+        self.stream.send(Message::text(text)).await.map_err(describe)
     }
 
     /// Waits for the next complete message.
@@ -99,118 +86,66 @@ impl<S: AsyncRead + AsyncWrite + Unpin> WebSocket<S> {
     /// The connection was closed or failed. A partial message is never returned.
     pub async fn receive(&mut self) -> Result<String, String> {
         loop {
-            while self.closed.is_none()
-                && let Some((head, payload)) = take_frame(&mut self.received)
-            {
-                match head & 0x0F {
-                    _ if head & RESERVED != 0 => self.reject("a reserved bit is set"),
-                    CONTINUATION | TEXT | BINARY => {
-                        self.message.extend(payload);
-                        if head & FINAL != 0 {
-                            let message = String::from_utf8(std::mem::take(&mut self.message));
-                            return message.map_err(|_| "a message is not UTF-8".to_string());
-                        }
-                    }
-                    CLOSE => {
-                        self.close(payload.get(..2).unwrap_or_default(), close_reason(&payload))
-                    }
-                    PING => self.queue(PONG, &payload),
-                    PONG => {}
-                    other => self.reject(&format!("unknown opcode {other}")),
+            if let Some(reason) = self.closed.clone() {
+                // This sends the response to a close frame. The server may be gone already.
+                let _ = self.stream.flush().await;
+                return Err(reason);
+            }
+            self.closed = match self.stream.next().await {
+                Some(Ok(Message::Text(text))) => return Ok(text.as_str().into()),
+                Some(Ok(Message::Binary(bytes))) => {
+                    return String::from_utf8(bytes.into())
+                        .map_err(|_| "a message is not UTF-8".into());
                 }
-            }
-            let flushed = self.flush().await;
-            // The server may be gone before the response to its close.
-            self.closed.clone().map_or(flushed, Err)?;
-            self.received.reserve(8 << 10);
-            let read = self.stream.read_buf(&mut self.received).await;
-            if read.map_err(|error| error.to_string())? == 0 {
-                return Err("the server closed the connection".to_string());
-            }
+                Some(Ok(Message::Ping(_) | Message::Pong(_) | Message::Frame(_))) => None,
+                Some(Ok(Message::Close(frame))) => Some(close_reason(frame)),
+                Some(Err(error)) => Some(describe(error)),
+                None => Some(CONNECTION_CLOSED.into()),
+            };
         }
-    }
-
-    fn reject(&mut self, problem: &str) {
-        self.close(&PROTOCOL_ERROR.to_be_bytes(), format!("invalid WebSocket frame: {problem}"));
-    }
-
-    fn close(&mut self, status: &[u8], reason: String) {
-        self.queue(CLOSE, status);
-        self.closed = Some(reason);
-    }
-
-    fn queue(&mut self, opcode: u8, payload: &[u8]) {
-        self.unsent.push(FINAL | opcode);
-        match u16::try_from(payload.len()) {
-            Ok(length @ ..126) => self.unsent.push(MASKED | length as u8),
-            Ok(length) => {
-                self.unsent.push(MASKED | 126);
-                self.unsent.extend(length.to_be_bytes());
-            }
-            Err(_) => {
-                self.unsent.push(MASKED | 127);
-                self.unsent.extend((payload.len() as u64).to_be_bytes());
-            }
-        }
-        let mask: [u8; 4] = rand::random();
-        self.unsent.extend(mask);
-        self.unsent.extend(payload.iter().zip(mask.iter().cycle()).map(|(byte, key)| byte ^ key));
-    }
-
-    async fn flush(&mut self) -> Result<(), String> {
-        while !self.unsent.is_empty() {
-            match self.stream.write(&self.unsent).await.map_err(|error| error.to_string())? {
-                0 => return Err("the server closed the connection".to_string()),
-                written => drop(self.unsent.drain(..written)),
-            }
-        }
-        self.stream.flush().await.map_err(|error| error.to_string())
     }
 }
 
-/// The payload of a close frame is empty, or a status code and a reason (5.5.1).
-fn close_reason(payload: &[u8]) -> String {
-    let details = payload.split_first_chunk().map(|(status, reason)| {
-        format!(": {} {}", u16::from_be_bytes(*status), String::from_utf8_lossy(reason))
-    });
+fn describe(error: Error) -> String {
+    match error {
+        Error::Protocol(ProtocolError::ResetWithoutClosingHandshake) => CONNECTION_CLOSED.into(),
+        Error::Io(error) => error.to_string(),
+        error => error.to_string(),
+    }
+}
+
+fn close_reason(frame: Option<CloseFrame>) -> String {
+    let details = frame.map(|frame| format!(": {} {}", frame.code, frame.reason));
     format!("the server closed the WebSocket{}", details.unwrap_or_default().trim_end())
-}
-
-/// Removes the first frame if it is complete, and returns its first byte and its unmasked payload.
-pub(super) fn take_frame(bytes: &mut Vec<u8>) -> Option<(u8, Vec<u8>)> {
-    let (&[head, second], rest) = bytes.split_first_chunk::<2>()?;
-    let (length, rest) = match second & !MASKED {
-        126 => rest.split_first_chunk().map(|(it, rest)| (u16::from_be_bytes(*it).into(), rest))?,
-        127 => rest.split_first_chunk().map(|(it, rest)| (u64::from_be_bytes(*it), rest))?,
-        length => (u64::from(length), rest),
-    };
-    let (mask, rest) =
-        if second & MASKED == 0 { (&[0; 4], rest) } else { rest.split_first_chunk::<4>()? };
-    let (payload, rest) = rest.split_at_checked(usize::try_from(length).ok()?)?;
-    let payload = payload.iter().zip(mask.iter().cycle()).map(|(byte, key)| byte ^ key).collect();
-    let used = bytes.len() - rest.len();
-    bytes.drain(..used);
-    Some((head, payload))
 }
 
 #[cfg(test)]
 mod tests {
     use std::time::Duration;
 
-    use tokio::io::duplex;
+    use tokio::io::{AsyncWriteExt, DuplexStream, duplex};
     use tokio::time::timeout;
 
     use super::*;
 
+    /// The server's end also takes raw frames, through `get_mut`.
+    async fn connect() -> (WebSocket<DuplexStream>, WebSocketStream<DuplexStream>) {
+        let (client, server) = duplex(1 << 20);
+        (
+            WebSocket::new(client).await,
+            WebSocketStream::from_raw_socket(server, Role::Server, None).await,
+        )
+    }
+
     #[tokio::test]
-    async fn messages_of_every_length_encoding_arrive_whole() {
-        let (one, other) = duplex(1 << 20);
-        let (mut one, mut other) = (WebSocket::new(one), WebSocket::new(other));
-        for length in [0, 125, 126, 65_535, 65_536] {
-            let text = "x".repeat(length);
-            one.send(&text).await.unwrap();
-            assert_eq!(other.receive().await, Ok(text));
-        }
+    async fn a_binary_message_is_text_and_may_exceed_the_librarys_limit() {
+        let (mut socket, mut server) = connect().await;
+        let text = "ü".repeat(9 << 20);
+        let (sent, received) =
+            tokio::join!(server.send(Message::binary(text.clone())), socket.receive());
+        assert!(sent.is_ok() && received == Ok(text));
+        server.send(Message::binary(vec![0xFF])).await.unwrap();
+        assert_eq!(socket.receive().await.unwrap_err(), "a message is not UTF-8");
     }
 
     #[test]
@@ -229,39 +164,37 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_close_or_an_invalid_frame_is_answered_and_its_reason_kept() {
-        for (frame, status, reason) in [
-            (&b"\x88\x06\x03\xE9gone"[..], &b"\x03\xE9"[..], "closed the WebSocket: 1001 gone"),
-            (b"\x88\x00", b"", "closed the WebSocket"),
-            (b"\xC1\x01x", b"\x03\xEA", "a reserved bit is set"),
-            (b"\x83\x00", b"\x03\xEA", "unknown opcode 3"),
+    async fn a_close_or_an_invalid_frame_ends_it_and_the_reason_is_kept() {
+        for (frame, is_close, reason) in [
+            (&b"\x88\x06\x03\xE9gone"[..], true, "closed the WebSocket: 1001 gone"),
+            (b"\x88\x00", true, "closed the WebSocket"),
+            (b"\xC1\x01x", false, "Reserved bits are non-zero"),
+            (b"\x81\x7F\x00\x00\x01\x00\x00\x00\x00\x00", false, "> 1073741824"),
         ] {
-            let (client, mut server) = duplex(64);
-            let mut socket = WebSocket::new(client);
-            server.write_all(&[frame, b"\x81\x04late"].concat()).await.unwrap();
+            let (mut socket, mut server) = connect().await;
+            server.get_mut().write_all(&[frame, b"\x81\x04late"].concat()).await.unwrap();
             let error = socket.receive().await.unwrap_err();
             assert!(error.ends_with(reason), "{error}");
+            assert_eq!(socket.receive().await.as_ref(), Err(&error));
             assert_eq!(socket.send("more").await, Err(error));
             drop(socket);
-            let mut sent = Vec::new();
-            server.read_to_end(&mut sent).await.unwrap();
-            assert_eq!(take_frame(&mut sent), Some((FINAL | CLOSE, status.to_vec())));
-            assert!(sent.is_empty());
+            assert_eq!(matches!(server.next().await, Some(Ok(Message::Close(_)))), is_close);
         }
     }
 
     #[tokio::test]
     async fn fragments_survive_a_ping_and_a_timeout_between_them() {
-        let (client, mut server) = duplex(64);
-        let mut socket = WebSocket::new(client);
-        server.write_all(b"\x01\x03Hel\x89\x01p\x80\x02l").await.unwrap();
+        let (mut socket, mut server) = connect().await;
+        server.get_mut().write_all(b"\x01\x03Hel\x89\x01p\x80\x02l").await.unwrap();
         assert!(timeout(Duration::from_millis(10), socket.receive()).await.is_err());
-        let mut pong = vec![0; 7];
-        server.read_exact(&mut pong).await.unwrap();
-        assert_eq!(take_frame(&mut pong), Some((FINAL | PONG, b"p".to_vec())));
-        server.write_all(b"o\x81\x05cut").await.unwrap();
+        assert_eq!(server.next().await.unwrap().unwrap(), Message::Pong("p".into()));
+        server.get_mut().write_all(b"o\x81\x05cut").await.unwrap();
         drop(server);
         assert_eq!(socket.receive().await.as_deref(), Ok("Hello"));
-        assert!(socket.receive().await.is_err(), "a truncated message is not delivered");
+        assert_eq!(
+            socket.receive().await.unwrap_err(),
+            CONNECTION_CLOSED,
+            "the message is truncated"
+        );
     }
 }

@@ -51,6 +51,33 @@ fn jepsen_logs() {
 }
 
 #[test]
+fn utf_16_without_a_byte_order_mark_is_rejected_by_every_reader() {
+    let edn = "{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read :value 1}\n";
+    let json = "{\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n";
+    let orders: [(_, fn(u16) -> [u8; 2]); 2] =
+        [("UTF-16LE", u16::to_le_bytes), ("UTF-16BE", u16::to_be_bytes)];
+    for text in
+        [edn, json, "0 :invoke :read nil\n", "process,type,f\n0,invoke,read\n", "w(1,1,1,1)\n"]
+    {
+        for (encoding, unit) in orders {
+            let encode = |text: &str| Vec::from_iter(text.encode_utf16().flat_map(unit));
+            assert_eq!(read(&encode(&format!("\u{feff}{text}"))).unwrap(), read_text(text));
+            let bytes = encode(text);
+            let error =
+                |file: &str| Some(FormatError::UnmarkedUtf16 { file: file.into(), encoding });
+            assert_eq!(read(&bytes).err(), error("the file"));
+            assert_eq!(detect(&bytes).err(), error("the file"));
+            assert!(Stream::detect(&bytes).is_none());
+            assert_eq!(suggest_flags(&bytes, &Mapping::default()), None);
+            assert_eq!(
+                read_together([("a".into(), edn.into()), ("b".into(), bytes)]).err(),
+                error("b")
+            );
+        }
+    }
+}
+
+#[test]
 fn what_is_no_history_is_refused() {
     assert_eq!(read(b" \n"), Err(FormatError::Empty));
     assert_eq!(detect(b"\xff\xfe{\0\"\0i\0"), Err(FormatError::Utf16));

@@ -1,11 +1,9 @@
 //! The CPU time and memory of process trees, from `/proc`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::time::Duration;
 
-use nix::libc;
-use splitbrain_support::cpu::TICK;
+use splitbrain_support::process;
 
 /// Of a process and all its descendants.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -25,12 +23,12 @@ pub struct Scanner {
 impl Scanner {
     /// The usage of the tree of each root, in their order.
     pub fn scan(&mut self, roots: &[u32]) -> Vec<Usage> {
-        let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
-        let pids: BTreeSet<u32> =
-            entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect();
+        let pids = BTreeSet::from_iter(process::ids().into_iter().flatten());
         self.foreign.retain(|pid| pids.contains(pid));
         let read = |pid: &u32| {
-            Some((*pid, parse(&fs::read_to_string(format!("/proc/{pid}/stat")).ok()?)?))
+            let stat = process::stat(pid)?;
+            let (cpu, memory) = process::usage(&stat);
+            Some((*pid, (stat.ppid as u32, Usage { cpu, memory })))
         };
         let processes = pids.difference(&self.foreign).filter_map(read).collect();
         self.sum(&processes, roots)
@@ -55,16 +53,6 @@ impl Scanner {
     }
 }
 
-/// The parent and the usage in a `/proc/PID/stat`. The numbers are those of proc_pid_stat(5).
-fn parse(stat: &str) -> Option<(u32, Usage)> {
-    let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
-    let field = |number: usize| fields.get(number - 3)?.parse::<u64>().ok();
-    let ticks = (14..=17).map(field).sum::<Option<u64>>()?;
-    // SAFETY: a library call without pointers.
-    let page = unsafe { libc::sysconf(libc::_SC_PAGESIZE) } as u64;
-    Some((field(4)? as u32, Usage { cpu: TICK * ticks as u32, memory: field(24)? * page }))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -81,9 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_with_spaces_and_brackets_is_skipped() {
-        let stat = "7 (a) b) S 5 7 7 0 -1 0 0 0 0 0 100 50 30 20 20 0 1 0 9 9 0";
-        assert_eq!(parse(stat), Some((5, Usage { cpu: Duration::from_secs(2), memory: 0 })));
+    fn this_process_uses_memory() {
         assert!(Scanner::default().scan(&[std::process::id()])[0].memory > 0);
     }
 }

@@ -181,6 +181,7 @@ fn signal_all(signal: Signal) {
 
 /// The TCP connections that were attempted from this network namespace.
 fn connections() -> Option<u64> {
+    // `procfs` rejects this file if the kernel has no UDP-Lite.
     let counters = fs::read_to_string("/proc/self/net/snmp").ok()?;
     let mut tcp = counters.lines().filter(|line| line.starts_with("Tcp:")).map(|it| it.split(' '));
     let (_, value) = tcp.next()?.zip(tcp.next()?).find(|(name, _)| *name == "ActiveOpens")?;

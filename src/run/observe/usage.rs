@@ -16,6 +16,7 @@ use splitbrain_spec::RunSpec;
 use splitbrain_spec::workload::expect::Quantity;
 use splitbrain_store::rounds::Usage;
 use splitbrain_store::{MEMORY, RunFolder};
+use splitbrain_support::process::proportional_memory;
 
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -76,15 +77,9 @@ fn processes(node: &RunningNode) -> Vec<i32> {
     family.unwrap_or_default().into_keys().collect()
 }
 
-fn total_memory(processes: &[i32]) -> Option<u64> {
-    processes.iter().copied().filter_map(memory).reduce(|all, one| all + one)
-}
-
 /// Unlike the resident size, the proportional one counts the shared buffers of forked servers once.
-fn memory(process: i32) -> Option<u64> {
-    let text = fs::read_to_string(format!("/proc/{process}/smaps_rollup")).ok()?;
-    let line = text.lines().find_map(|line| line.strip_prefix("Pss:"))?;
-    Some(line.split_whitespace().next()?.parse::<u64>().ok()? << 10)
+fn total_memory(processes: &[i32]) -> Option<u64> {
+    processes.iter().filter_map(proportional_memory).reduce(|all, one| all + one)
 }
 
 fn disk(path: &Path) -> Option<u64> {

@@ -6,6 +6,9 @@ use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
+use procfs::net::TcpNetEntries;
+use procfs::process::{FDTarget, Process};
+use procfs::{FromReadSI, current_system_info};
 use tokio::io::{AsyncRead, AsyncWrite, copy, split};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::Mutex;
@@ -189,21 +192,14 @@ async fn is_surely_ours(peer: SocketAddr, own: SocketAddr) -> bool {
 /// Whether this process has the socket at `peer` that is connected to `own`.
 fn is_ours(peer: SocketAddr, own: SocketAddr) -> bool {
     // The calling thread may be in another network than the process.
-    let sockets = std::fs::read_to_string("/proc/thread-self/net/tcp").unwrap_or_default();
-    let (peer, own) = (as_listed(peer), as_listed(own));
-    let inode = sockets.lines().find_map(|line| {
-        let mut words = line.split_whitespace().skip(1);
-        (words.next()? == peer && words.next()? == own).then(|| words.nth(6))?
-    });
-    let Some(socket) = inode.map(|inode| format!("socket:[{inode}]")) else { return false };
-    let files = std::fs::read_dir("/proc/self/fd").into_iter().flatten().flatten();
-    files.filter_map(|file| file.path().read_link().ok()).any(|link| link.as_os_str() == &*socket)
-}
-
-/// `0100007F:1F90`
-fn as_listed(address: SocketAddr) -> String {
-    let SocketAddr::V4(address) = address else { return String::new() };
-    format!("{:08X}:{:04X}", u32::from_ne_bytes(address.ip().octets()), address.port())
+    let table = TcpNetEntries::from_file("/proc/thread-self/net/tcp", current_system_info());
+    let mut sockets = table.into_iter().flat_map(|table| table.0);
+    let Some(socket) = sockets.find(|it| (it.local_address, it.remote_address) == (peer, own))
+    else {
+        return false;
+    };
+    let mut files = Process::myself().and_then(|it| it.fd()).into_iter().flatten().flatten();
+    files.any(|file| matches!(file.target, FDTarget::Socket(inode) if inode == socket.inode))
 }
 
 #[cfg(test)]

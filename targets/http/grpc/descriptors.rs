@@ -55,8 +55,10 @@ impl Sources {
             return Err(format!("{name} is part of an import cycle"));
         }
         self.paths.push(path.into());
-        let text = decode(&std::fs::read(path).map_err(unreadable)?);
-        let parsed = File::from_source(&name, text.trim_start_matches('\u{feff}')).map_err(|error| {
+        let bytes = std::fs::read(path).map_err(unreadable)?;
+        // A byte order mark selects UTF-16. Invalid bytes are replaced, because a comment may be in another encoding.
+        let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
+        let parsed = File::from_source(&name, &text).map_err(|error| {
             match text.lines().any(|line| line.trim_start().starts_with("edition")) {
                 true => format!("{name} uses Protobuf Editions, which are not supported. Use a copy with `syntax = \"proto3\"`"),
                 // Only the debug format has the line and column.
@@ -78,16 +80,6 @@ impl Sources {
         self.files.insert(name.clone(), file);
         Ok(name)
     }
-}
-
-/// UTF-16 with a byte order mark, or else UTF-8. A comment may be in another encoding.
-fn decode(bytes: &[u8]) -> String {
-    let unit = match bytes {
-        [0xff, 0xfe, ..] => u16::from_le_bytes,
-        [0xfe, 0xff, ..] => u16::from_be_bytes,
-        _ => return String::from_utf8_lossy(bytes).into_owned(),
-    };
-    String::from_utf16_lossy(&Vec::from_iter(bytes.as_chunks::<2>().0.iter().map(|it| unit(*it))))
 }
 
 fn well_known(name: &str) -> Option<FileDescriptorProto> {

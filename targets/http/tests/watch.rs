@@ -1,9 +1,11 @@
 //! The `watch` section of etcd's recipe against a scripted gateway.
 
+use futures::{SinkExt, StreamExt};
 use tokio::net::TcpStream;
+use tokio_tungstenite::tungstenite::Message;
+use tokio_tungstenite::{WebSocketStream, accept_async};
 
 use super::*;
-use crate::http::websocket::{self, take_frame};
 
 const CREATED: &str = r#"{"result":{"header":{"revision":"9"},"created":true}}"#;
 
@@ -29,34 +31,16 @@ fn ok(value: Json) -> Reply {
     Reply::Ok(serde_json::from_value(value).unwrap())
 }
 
-async fn read_message(stream: &mut TcpStream) -> Json {
-    let mut bytes = Vec::new();
-    loop {
-        assert_ne!(stream.read_buf(&mut bytes).await.unwrap(), 0);
-        if let Some((_, payload)) = take_frame(&mut bytes) {
-            return serde_json::from_slice(&payload).unwrap();
-        }
-    }
+async fn read_message(stream: &mut WebSocketStream<TcpStream>) -> Json {
+    serde_json::from_slice(&stream.next().await.unwrap().unwrap().into_data()).unwrap()
 }
 
 /// Accepts one subscription and sends these messages. Returns the client's first message.
-async fn accept(listener: &TcpListener, messages: &[&str]) -> (TcpStream, Json) {
-    let (mut stream, _) = listener.accept().await.unwrap();
-    let mut head = Vec::new();
-    while !head.ends_with(b"\r\n\r\n") {
-        head.push(stream.read_u8().await.unwrap());
-    }
-    let head = String::from_utf8(head).unwrap();
-    let key = head.lines().find_map(|line| line.strip_prefix("sec-websocket-key: ")).unwrap();
-    let switch = format!(
-        "HTTP/1.1 101 S\r\nconnection: upgrade\r\nupgrade: websocket\r\nsec-websocket-accept: {}\r\n\r\n",
-        websocket::accept(key)
-    );
-    stream.write_all(switch.as_bytes()).await.unwrap();
+async fn accept(listener: &TcpListener, messages: &[&str]) -> (WebSocketStream<TcpStream>, Json) {
+    let mut stream = accept_async(listener.accept().await.unwrap().0).await.unwrap();
     let create = read_message(&mut stream).await;
     for message in messages {
-        let length = u16::try_from(message.len()).unwrap().to_be_bytes();
-        stream.write_all(&[&[0x81, 126][..], &length, message.as_bytes()].concat()).await.unwrap();
+        stream.send(Message::text(*message)).await.unwrap();
     }
     (stream, create)
 }

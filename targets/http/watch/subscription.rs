@@ -121,7 +121,7 @@ impl Subscribe {
         let mut socket = match upgrade.map_err(|silence| silence.text)? {
             Ok((response, stream)) => {
                 handshake.verify(&response)?;
-                WebSocket::new(TokioIo::new(stream))
+                WebSocket::new(TokioIo::new(stream)).await
             }
             Err(response) => return Ok(Err(response)),
         };

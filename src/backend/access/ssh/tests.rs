@@ -147,14 +147,9 @@ fn make_key(path: &Path) {
 }
 
 fn children(parent: Pid) -> Vec<Pid> {
-    let entries = fs::read_dir("/proc").unwrap().flatten();
-    let processes = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
-    let is_child = |process: &i32| {
-        let stat = fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
-        let behind_name = stat.rsplit_once(')').map_or("", |(_, rest)| rest);
-        behind_name.split_whitespace().nth(1) == Some(&parent.to_string())
-    };
-    processes.filter(is_child).map(Pid::from_raw).collect()
+    use splitbrain_support::process;
+    let all = process::ids().unwrap().filter_map(process::stat);
+    all.filter(|it| it.ppid == parent.as_raw()).map(|it| Pid::from_raw(it.pid)).collect()
 }
 
 #[tokio::test]

@@ -230,16 +230,8 @@ pub fn descendants(roots: &[u32], parents: &BTreeMap<u32, u32>) -> Vec<u32> {
 
 /// Every process of this host and its parent.
 pub fn parents() -> BTreeMap<u32, u32> {
-    let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
-    let parent = |entry: std::fs::DirEntry| {
-        let id: u32 = entry.file_name().to_str()?.parse().ok()?;
-        // A process may have ended meanwhile.
-        let text = std::fs::read_to_string(entry.path().join("stat")).ok()?;
-        // `ID (NAME) STATE PARENT ...`; the name may hold anything.
-        let (_, rest) = text.rsplit_once(')')?;
-        Some((id, rest.split_whitespace().nth(1)?.parse().ok()?))
-    };
-    entries.filter_map(parent).collect()
+    let all = process::ids().into_iter().flatten();
+    all.filter_map(|id| Some((id, process::stat(id)?.ppid as u32))).collect()
 }
 
 #[cfg(test)]

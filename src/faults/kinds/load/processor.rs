@@ -112,6 +112,7 @@ struct Times {
 }
 
 fn times(processor: usize) -> io::Result<Times> {
+    // `procfs` drops the numbers of the CPUs, which differ from their positions if one is offline.
     let stat = fs::read_to_string("/proc/stat")?;
     let name = format!("cpu{processor} ");
     let line = stat.lines().find_map(|line| line.strip_prefix(&name));
