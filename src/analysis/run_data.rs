@@ -342,19 +342,6 @@ impl PhaseSpan {
     }
 }
 
-/// What a verdict stands for, for readers who meet the word for the first time.
-pub fn meaning(kind: Kind) -> &'static str {
-    match kind {
-        Kind::CP => "stayed linearizable; one side of the partition was available, another was not",
-        Kind::CHalts => "stayed linearizable; no side of the partition was fully available",
-        Kind::AP => "every live node was available; not linearizable",
-        Kind::Mixed => "stale reads on every node; writes on one side only",
-        Kind::Neither => "not linearizable, and not every live node was available",
-        Kind::SingleCopy => "only one node serves requests, so CAP does not apply",
-        Kind::Inconclusive => "the run did not determine a verdict",
-    }
-}
-
 /// The verdict with what it rests on.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VerdictView {

@@ -49,7 +49,7 @@ fn rows_are_measured_once_and_found_wherever_they_were_measured() {
     let verdicts: Vec<&Value> = rows.iter().map(|row| &row["verdicts"][0]["verdict"]).collect();
     assert_eq!(verdicts, ["CP", "mixed"], "{json}");
     let page = std::fs::read_to_string(folder.join("here/matrix.html")).unwrap();
-    assert_eq!(page.matches("href=\"matrix/demo-store/").count(), 2 + 2, "map and cells");
+    assert_eq!(page.matches("href=\"matrix/demo-store/").count(), 2, "one report for each row");
 
     let written = |row: &Value, file: &str| {
         let report = Path::new(row["runs"][0]["report"].as_str().expect("a path"));

@@ -153,12 +153,7 @@ impl System {
 
     /// The product's name, with this version.
     pub fn title(&self, version: Option<&str>) -> String {
-        let name = self.product.as_deref().unwrap_or(&self.name);
-        match version {
-            Some(version) if version.starts_with(name) => version.to_string(),
-            Some(version) => format!("{name} {version}"),
-            None => name.to_string(),
-        }
+        title(self.product.as_deref().unwrap_or(&self.name), version)
     }
 
     pub fn audited_version(&self) -> Option<&str> {
@@ -204,6 +199,15 @@ impl System {
     /// What the newest run was about that was made of transactions.
     pub fn newest_isolated(&self) -> Option<&Scope> {
         newest(self.isolated.iter().filter_map(|row| Some(&row.runs.last()?.scope)))
+    }
+}
+
+/// `etcd 3.4.23`. A version may begin with the name already.
+fn title(name: &str, version: Option<&str>) -> String {
+    match version {
+        Some(version) if version.starts_with(name) => version.to_string(),
+        Some(version) => format!("{name} {version}"),
+        None => name.to_string(),
     }
 }
 

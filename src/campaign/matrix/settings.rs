@@ -1,14 +1,14 @@
-//! The settings of a row, as tables and maps name them.
+//! The settings of a row, as tables name them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_spec::config::TIMERS;
 use splitbrain_support::text::assignments;
 
-type Settings = BTreeMap<String, String>;
+pub type Settings = BTreeMap<String, String>;
 
 /// Ends the label of a row with the vendor's default.
-pub const VENDOR_DEFAULT: &str = " (vendor default)";
+const VENDOR_DEFAULT: &str = " (vendor default)";
 
 /// Of `all` settings of a row, those that some row of its table sets. If no row sets any, all but the number
 /// of nodes and the timers, which are the recipe's choice and must not be labelled as the vendor's default.
@@ -36,10 +36,16 @@ pub fn label(set: &Settings, shown: &Settings, is_vendor_default: bool) -> Strin
     format!("{}{mark}", in_words(&all, shown))
 }
 
+/// Whether `stored` are the settings of the row that has `set` among `all` its settings. They may omit the
+/// recipe's defaults, because the recipe may have gained rows that vary further settings.
+pub fn are_of_row(stored: &Settings, set: &Settings, all: &Settings) -> bool {
+    set.keys().all(|name| stored.contains_key(name))
+        && stored.iter().all(|(name, value)| set.get(name).or(all.get(name)) == Some(value))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::matrix::report::matrix_tables::names_settings;
     use crate::matrix::sample::settings;
 
     #[test]
@@ -50,22 +56,19 @@ mod tests {
     }
 
     #[test]
-    fn a_cell_names_exactly_one_row_with_or_without_defaults() {
+    fn stored_settings_match_one_row_with_or_without_defaults() {
         let default = (settings(&[]), settings(&[("read", "quorum"), ("hints", "true")]));
         let one = (settings(&[("read", "one")]), settings(&[("read", "one"), ("hints", "true")]));
-        for (cell, expected) in [
-            ("default settings", [true, false]),
-            ("hints=true, read=quorum", [true, false]),
-            ("read=one", [false, true]),
-            ("hints=true, read=one (vendor default)", [false, true]),
-            (&label(&one.0, &one.1, true), [false, true]),
-            ("hints=false, read=one", [false, false]),
+        for (stored, expected) in [
+            (&[][..], [true, false]),
+            (&[("hints", "true"), ("read", "quorum")], [true, false]),
+            (&[("read", "one")], [false, true]),
+            (&[("hints", "true"), ("read", "one")], [false, true]),
+            (&[("hints", "false"), ("read", "one")], [false, false]),
         ] {
-            assert_eq!(
-                [&default, &one].map(|(set, all)| names_settings(cell, set, all)),
-                expected,
-                "{cell}"
-            );
+            let matches =
+                [&default, &one].map(|(set, all)| are_of_row(&settings(stored), set, all));
+            assert_eq!(matches, expected, "{stored:?}");
         }
     }
 }

@@ -262,9 +262,8 @@ fn an_audit_is_collected_and_not_repeated_unless_it_is_incomplete() {
 }
 
 #[test]
-fn the_cells_of_runs_and_audits_are_read_as_they_are_written() {
-    use super::report::markdown::partitions::{AuditCell, Runs, rows};
-    use crate::matrix::report::matrix_tables::PartitionRow;
+fn stored_runs_and_audits_give_the_same_row_without_their_directories() {
+    use super::report::measurements::Measurements;
     for (violated, count, findings) in [
         ("", usize::MAX, "; no violations in "),
         ("", 6, "; no violations in 6 schedules; incomplete"),
@@ -276,12 +275,14 @@ fn the_cells_of_runs_and_audits_are_read_as_they_are_written() {
         collect(&mut systems, &[folder.path().into()], 1).unwrap();
         systems[0].rows[0].runs = [Kind::CHalts, Kind::Neither, Kind::Neither].map(run).into();
         systems[0].rows[0].judge(1, true);
-        let (row, written) = (&systems[0].rows[0], rows(&systems[0], &Vec::new()));
-        let read = PartitionRow::read(&written[0]).unwrap();
-        assert_eq!(Some(read.runs), Runs::of(row));
-        assert_eq!(read.audit, row.audit().map(AuditCell::of));
-        assert!(read.audit.unwrap().text.contains(findings), "{written:?}");
-        assert_eq!(written.len(), 1, "the second row was not measured");
+        let mut written = Measurements::default();
+        written.update(&systems);
+        let mut read = Measurements::parse(&serde_json::to_string(&written).unwrap()).unwrap();
+        read.update(&measured(TARGET, &[]));
+        assert_eq!(read, written);
+        let [row] = &read.partitions[0].rows[..] else { panic!("one row was measured: {read:?}") };
+        assert!(row.result.audit.as_ref().unwrap().text.contains(findings), "{row:?}");
+        assert_eq!(row.result.runs.verdicts, [Kind::Neither.into(), Kind::CHalts.into()]);
     }
 }
 

@@ -50,8 +50,7 @@ pub(crate) struct MatrixArgs {
     /// Built-in targets or target files [default: all built-in targets with a `matrix`]
     #[arg(value_name = "TARGET")]
     pub targets: Vec<String>,
-    /// Directory for matrix.html, matrix.json, matrix.svg, matrix-cost.svg and the runs (in
-    /// matrix/)
+    /// Directory for matrix.html, matrix.json and the runs (in matrix/)
     #[arg(long, default_value = "results", value_name = "DIR")]
     pub results: PathBuf,
     /// Number of clusters to run in parallel; rows with `alone: true` run by themselves [default:
@@ -72,8 +71,8 @@ pub(crate) struct MatrixArgs {
     /// Run nothing and merge the runs and audits found under these directories
     #[arg(long, value_name = "DIR", num_args = 1..)]
     pub collect: Vec<PathBuf>,
-    /// Also update the tables between the markers in this Markdown file. Only measured rows change,
-    /// and only those of the named targets, if any
+    /// Also store the measured rows in NAME.matrix.json, and render them between the markers of this
+    /// Markdown file, NAME.md
     #[arg(long, value_name = "FILE")]
     pub readme: Option<PathBuf>,
     /// Print the results as JSON

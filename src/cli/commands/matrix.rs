@@ -3,11 +3,10 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
 use splitbrain_analysis::measure::cost;
 use splitbrain_campaign::child_runs::{ChildRun, Outcome, REPEATS, RunError};
 use splitbrain_campaign::interrupt::Interrupt;
-use splitbrain_campaign::matrix::report::{self, Positions};
+use splitbrain_campaign::matrix::report::{self, Readme};
 use splitbrain_campaign::matrix::{Part, Row, Standing, System, collect, systems};
 use splitbrain_campaign::pool::{AtOnce, Pool};
 use splitbrain_campaign::queue::Queue;
@@ -23,9 +22,6 @@ use super::{harness_error, now, print_plan, refuse, unwritable};
 use crate::cli::prepare::consent;
 use crate::cli::prepare::loading::{missing_programs, registry, with_registry};
 use crate::cli::{MatrixArgs, TargetUse};
-
-/// The stored positions of the maps beside the file of `--readme`.
-const POSITIONS: &str = "maps.json";
 
 pub(crate) fn execute(arguments: &MatrixArgs) -> Exit {
     let targets = match arguments.target.select_all(&arguments.targets, TargetUse::Matrix) {
@@ -260,35 +256,28 @@ fn say(run: &Due, outcome: &Outcome) {
     }
 }
 
-/// The JSON, the page and its maps as pictures.
-fn drawn(systems: &[System], results: &Path) -> anyhow::Result<[String; 4]> {
+/// `matrix.json` and `matrix.html`.
+fn rendered(systems: &[System], results: &Path) -> anyhow::Result<[String; 2]> {
     let date = now();
-    let mut positions = Positions::default();
-    positions.update(systems, results);
-    let [cuts, uncut] = report::pictures(&positions)?;
-    Ok([report::json(systems, &date)?, report::page(systems, results, &date)?, cuts, uncut])
+    Ok([report::json(systems, &date)?, report::page(systems, results, &date)?])
 }
 
-/// Writes all of that and the Markdown, prints the table, and says how it ended.
+/// Writes the JSON, the page and the Markdown, prints the table, and returns the exit code.
 fn conclude(systems: &[System], arguments: &MatrixArgs, results: &Path) -> Exit {
-    let [json, page, cuts, uncut] = match drawn(systems, results) {
-        Ok(drawn) => drawn,
+    let [json, page] = match rendered(systems, results) {
+        Ok(files) => files,
         Err(error) => return harness_error(error),
     };
-    for (name, text) in [
-        ("matrix.json", &json),
-        ("matrix.html", &page),
-        ("matrix.svg", &cuts),
-        ("matrix-cost.svg", &uncut),
-    ] {
+    for (name, text) in [("matrix.json", &json), ("matrix.html", &page)] {
         if let Err(error) = write_atomically(results, name, text.as_bytes()) {
             return harness_error(format!("{}: {error}", results.join(name).display()));
         }
     }
-    if let Some(readme) = &arguments.readme
-        && let Err(error) = write_readme(readme, systems)
-    {
-        return refuse(format!("{}: {error:#}", readme.display()));
+    if let Some(path) = &arguments.readme {
+        match Readme::open(path).and_then(|readme| readme.update(systems)) {
+            Ok(warnings) => warnings.iter().for_each(screen::warn),
+            Err(error) => return refuse(format!("{error:#}")),
+        }
     }
     if arguments.json {
         println!("{json}");
@@ -297,22 +286,6 @@ fn conclude(systems: &[System], arguments: &MatrixArgs, results: &Path) -> Exit 
         println!("{}", results.join("matrix.html").display());
     }
     exit(systems, arguments)
-}
-
-/// Updates the tables of a Markdown file, and the maps beside it if their positions are stored there.
-fn write_readme(path: &Path, systems: &[System]) -> anyhow::Result<()> {
-    let text = report::into_markdown(&std::fs::read_to_string(path)?, systems)?;
-    let stored = path.with_file_name(POSITIONS);
-    if stored.is_file() {
-        let mut positions: Positions =
-            serde_json::from_slice(&std::fs::read(&stored)?).context(POSITIONS)?;
-        positions.update(systems, Path::new(""));
-        let [cuts, uncut] = report::pictures(&positions)?;
-        std::fs::write(stored, serde_json::to_string_pretty(&positions)? + "\n")?;
-        std::fs::write(path.with_file_name("map.svg"), cuts)?;
-        std::fs::write(path.with_file_name("map-cost.svg"), uncut)?;
-    }
-    Ok(std::fs::write(path, text)?)
 }
 
 /// Another verdict outranks one that is missing. What cannot be run here counts if it was named,

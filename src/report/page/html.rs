@@ -32,8 +32,6 @@ use crate::sections::{
     command, cost, downtime, fault_stats, labels, logs, promises, regions, replicas,
 };
 
-/// The colours of every page and picture.
-pub const COLOURS: &str = include_str!("colours.css");
 /// The look of every page.
 pub const STYLE: &str = concat!(include_str!("colours.css"), include_str!("report.css"));
 

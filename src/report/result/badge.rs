@@ -57,7 +57,7 @@ fn svg(label: &str, verdict: &str, colour: &str) -> String {
     )
 }
 
-/// As on the map of the matrix; dark enough for white text.
+/// As on the page of the matrix; dark enough for white text.
 fn colour(kind: Option<Kind>) -> &'static str {
     match kind {
         Some(Kind::CP) => "#0072b2",

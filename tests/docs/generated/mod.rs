@@ -100,6 +100,15 @@ fn sections_are_current() {
 }
 
 #[test]
+fn the_results_are_what_their_data_file_renders() {
+    const PAGE: &str = "docs/results.md";
+    let readme = splitbrain_campaign::matrix::report::Readme::open(&PROJECT.root.join(PAGE));
+    let (page, rendered) = (read(PAGE), readme.unwrap().rendered().unwrap());
+    let difference = page.lines().zip(rendered.lines()).find(|(it, expected)| it != expected);
+    assert!(page == rendered, "{PAGE} differs from docs/results.matrix.json: {difference:#?}");
+}
+
+#[test]
 fn an_outdated_section_is_reported_until_it_is_updated() {
     let page = "before\n<!-- generated: new -->\n\nold\n\n<!-- end -->\nafter";
     let (project, directory) = Project::example(&[("a.md", page)]);

@@ -1,12 +1,10 @@
-//! An audit in one line. The next `--readme` reads the headline back from its table.
+//! An audit in one line.
 
 use splitbrain_report::sections::labels::State;
 use splitbrain_support::screen::{Screen, wrap};
 use splitbrain_support::text;
 
 use crate::matrix::{Audited, System};
-
-pub const NOT_AUDITED: &str = "not audited";
 
 /// Whether the audit found a violation, and if not, whether it is complete.
 pub fn state(audit: &Audited) -> State {

@@ -1,18 +1,15 @@
-//! What was measured of all systems: a table for the terminal, a page with two maps, each map as a
-//! picture, tables in Markdown, and everything as JSON.
+//! The results of all systems: a table for the terminal, a page, tables in Markdown with their data file,
+//! and everything as JSON.
 
-pub(crate) mod audit;
+mod audit;
 mod isolation;
-mod map;
-pub(crate) mod markdown;
-pub(super) mod matrix_tables;
+mod markdown;
+pub(super) mod measurements;
 mod page;
-mod picture;
+mod readme;
 
-pub use map::Positions;
-pub use markdown::into_markdown;
 pub use page::page;
-pub use picture::pictures;
+pub use readme::Readme;
 use serde::Serialize;
 use splitbrain_analysis::Cost;
 use splitbrain_analysis::measure::cost::waits_in_words;

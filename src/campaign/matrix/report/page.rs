@@ -1,9 +1,9 @@
-//! `matrix.html`: the maps, and below them every system with its settings. One file, no network.
+//! `matrix.html`: every system with its settings. One file, no network.
 
 use std::path::Path;
 
 use askama::Template;
-use splitbrain_analysis::{Choice, Course, Scope, Summary};
+use splitbrain_analysis::{Course, Scope, Summary};
 use splitbrain_checkers::verdict::Kind;
 use splitbrain_report::page::frame::Frame;
 use splitbrain_report::page::html::HtmlError;
@@ -12,18 +12,16 @@ use splitbrain_report::sections::labels::State;
 use splitbrain_spec::Behaviour;
 
 use super::isolation::{Words, words};
-use super::map::{self, Map, Positions};
 use super::{audit, behaved, remark, summary, uncut_in_words};
 use crate::matrix::{Pacelc, Row, System};
 
-const MATRIX_STYLE: &str = concat!(include_str!("map/map.css"), include_str!("matrix.css"));
+const MATRIX_STYLE: &str = include_str!("matrix.css");
 
 #[derive(Template)]
 #[template(path = "matrix.html", blocks = ["body"])]
 struct Page<'a> {
     date: &'a str,
     summary: String,
-    maps: [Map; 2],
     systems: Vec<SystemView<'a>>,
     /// Of each system: the rows whose transactions were run.
     isolated: Vec<(String, Words)>,
@@ -78,12 +76,9 @@ pub fn page(systems: &[System], folder: &Path, date: &str) -> Result<String, Htm
         let run = system.isolated.iter().filter(|row| !row.runs.is_empty());
         run.map(|row| (system.name_and_version(), words(row)))
     });
-    let mut positions = Positions::default();
-    positions.update(systems, folder);
     let page = Page {
         date,
         summary: summary(systems),
-        maps: map::maps(&positions, systems),
         systems: systems.iter().map(|system| view(system, folder)).collect(),
         isolated: isolated.collect(),
     };
@@ -162,18 +157,8 @@ pub fn kind_style(kind: Kind) -> &'static str {
     }
 }
 
-/// The same for a choice, so that what is alike in both halves looks alike.
-pub fn choice_style(choice: Choice) -> &'static str {
-    kind_style(match choice {
-        Choice::EC => Kind::CP,
-        Choice::EL => Kind::AP,
-        Choice::ByClass => Kind::Mixed,
-        Choice::Neither => Kind::Neither,
-    })
-}
-
 /// A report as the page links it: relative where it lies below the page.
-pub fn address(report: &str, folder: &Path) -> String {
+fn address(report: &str, folder: &Path) -> String {
     let path = Path::new(report);
     path.strip_prefix(folder).unwrap_or(path).to_string_lossy().into_owned()
 }

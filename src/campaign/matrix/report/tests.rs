@@ -1,6 +1,7 @@
 //! Tables, Markdown and page of a made-up matrix.
 
-use std::path::Path;
+use std::fs;
+use std::path::{Path, PathBuf};
 
 use splitbrain_checkers::verdict::Kind;
 use splitbrain_plan::Guarantee;
@@ -50,8 +51,7 @@ fn the_page_links_every_report_and_loads_nothing() {
     assert!(!page.contains("<b>before</b>"), "what a database answered is text");
     assert!(page.contains("href=\"matrix/cost-etcd/1/report.html\""));
     for part in [
-        "textbook CP",
-        "textbook AP",
+        "textbooks say",
         "read=serializable",
         "mongod is missing",
         "tcp_retries2=4",
@@ -62,33 +62,52 @@ fn the_page_links_every_report_and_loads_nothing() {
     }
 }
 
-#[test]
-fn the_pictures_stand_alone() {
-    let mut positions = Positions::default();
-    positions.update(&systems(), Path::new(FOLDER));
-    let pictures = pictures(&positions).unwrap();
-    for picture in &pictures {
-        assert!(picture.starts_with("<svg xmlns=") && picture.ends_with("</svg>"), "{picture}");
-        assert!(!picture.contains("href=") && !picture.contains("<b>"), "{picture}");
-        assert!(picture.contains("--page: #") && picture.contains("--cp: #"), "{picture}");
-    }
-    let [cuts, uncut] = pictures;
-    for part in ["textbook CP", "read=serializable", "mixed</tspan> stale reads"] {
-        assert!(cuts.contains(part), "{part}\n{cuts}");
-    }
-    let place = |trips: f64| 178.0 + (1.0 - trips / 2.0) * 900.0;
-    let point = format!("<circle cx=\"{}", (place(0.5) / 10.0) as u32);
-    for part in ["etcd read=serializable</text>", "EC for writes, EL for reads</tspan>", &point] {
-        assert!(uncut.contains(part), "{part}\n{uncut}");
-    }
+/// A Markdown file, and its data file once it has been updated.
+struct Page(tempfile::TempDir);
+
+fn markers(name: &str, table: &str) -> String {
+    format!(
+        "<!-- {name}: written by `splitbrain matrix --readme FILE` -->\n{table}<!-- end of the {name} -->\n"
+    )
 }
 
-/// A Markdown file with a place for the tables of both halves, and this in that of cuts.
-fn readme(table: &str) -> String {
-    let marks = super::markdown::NoMarks.to_string();
-    let marks: Vec<&str> = marks.lines().filter(|line| line.starts_with("<!--")).collect();
-    let [begin, end, begin_uncut, end_uncut, ..] = marks[..] else { panic!("{marks:?}") };
-    format!("# Title\n{begin}\n{table}{end}\nElse\n{begin_uncut}\n{end_uncut}\nend\n")
+impl Page {
+    fn with(text: &str) -> Page {
+        let page = Page(tempfile::tempdir().unwrap());
+        fs::write(page.path(), text).unwrap();
+        page
+    }
+
+    /// It has this between the markers of the partition table, and the markers of the latency table.
+    fn new(table: &str) -> Page {
+        Page::with(&format!(
+            "# Title\n{}Else\n{}end\n",
+            markers("matrix", table),
+            markers("matrix, nothing cut", "")
+        ))
+    }
+
+    fn path(&self) -> PathBuf {
+        self.0.path().join("page.md")
+    }
+
+    fn data(&self) -> PathBuf {
+        self.0.path().join("page.matrix.json")
+    }
+
+    /// The new text, and the warnings.
+    fn try_update(&self, systems: &[System]) -> Result<(String, Vec<String>), String> {
+        let updated = Readme::open(&self.path()).and_then(|it| it.update(systems));
+        let warnings = updated.map_err(|error| format!("{error:#}"))?;
+        Ok((fs::read_to_string(self.path()).unwrap(), warnings))
+    }
+
+    fn update(&self, systems: &[System]) -> String {
+        let (text, warnings) = self.try_update(systems).unwrap();
+        assert_eq!(warnings, [""; 0], "{text}");
+        assert_eq!(Readme::open(&self.path()).unwrap().rendered().unwrap(), text);
+        text
+    }
 }
 
 /// The last cell of a row with a made-up run.
@@ -105,7 +124,8 @@ fn rows(text: &str) -> [Vec<&str>; 2] {
 
 #[test]
 fn the_markdown_replaces_what_stood_between_its_marks() {
-    let text = into_markdown(&readme("old\n"), &systems()).unwrap();
+    let page = Page::new("old\n");
+    let text = page.update(&systems());
     let [cuts, uncut] = rows(&text);
     assert_eq!((cuts.len(), uncut.len()), (2 + 4, 2 + 1), "{text}");
     for (rows, bars) in [(&cuts, 12), (&uncut, 8)] {
@@ -119,9 +139,75 @@ fn the_markdown_replaces_what_stood_between_its_marks() {
     assert!(text.contains("| **redis") && text.contains("| neither |"), "{text}");
     assert!(!text.contains("cut off"), "the details of one run are left out: {text}");
     assert!(text.starts_with("# Title\n") && text.ends_with("\nend\n") && !text.contains("old"));
-    assert_eq!(into_markdown(&text, &systems()).unwrap(), text);
-    let refused = into_markdown("no marks", &systems()).unwrap_err().to_string();
-    assert!(refused.contains("these two lines"));
+    assert_eq!(page.update(&systems()), text);
+}
+
+#[test]
+fn a_page_without_markers_or_with_a_bad_data_file_is_left_unchanged() {
+    let page = Page::with("no markers");
+    let error = page.try_update(&systems()).unwrap_err();
+    assert!(
+        error.contains("page.md: ") && error.contains(markers("matrix, isolation", "").trim()),
+        "{error}"
+    );
+    assert!(!page.data().exists());
+    let page = Page::new("");
+    let text = page.update(&systems());
+    let json = fs::read_to_string(page.data()).unwrap();
+    for (old, new, expected) in [
+        ("\"format\": 1", "\"format\": 2, \"more\": 1", "Upgrade splitbrain"),
+        ("\"sides\"", "\"side\"", "unknown field `side`"),
+    ] {
+        let damaged = json.replace(old, new);
+        fs::write(page.data(), &damaged).unwrap();
+        let error = page.try_update(&[]).unwrap_err();
+        assert!(error.contains("page.matrix.json") && error.contains(expected), "{error}");
+        assert_eq!(
+            [page.path(), page.data()].map(|it| fs::read_to_string(it).unwrap()),
+            [text.clone(), damaged]
+        );
+    }
+}
+
+#[test]
+fn a_table_with_rows_that_the_data_file_lacks_is_kept_with_a_warning() {
+    let table =
+        "| system | with | behaved |\n| --- | --- | --- |\n| **old 1** | read=log | **CP 3x** |\n";
+    let page = Page::new(table);
+    let (text, warnings) = page.try_update(&systems()).unwrap();
+    assert!(
+        matches!(&warnings[..], [it] if it.contains("the partition table had rows")),
+        "{warnings:?}"
+    );
+    let (current, below) = text.split_once("<!-- end of the matrix -->").unwrap();
+    assert!(current.contains("**etcd") && !current.contains("**old"), "{text}");
+    assert!(below.contains(&format!("\n\n{table}\n")), "{text}");
+    assert_eq!(page.update(&systems()), text);
+    // An edited cell is kept too.
+    fs::write(page.path(), text.replace("mixed 1x", "mixed 1x, by hand")).unwrap();
+    let (text, warnings) = page.try_update(&systems()).unwrap();
+    assert!(warnings.len() == 1 && text.contains("by hand"), "{text}");
+}
+
+#[test]
+fn rows_that_were_aligned_or_are_measured_again_get_no_warning() {
+    let page = Page::new("");
+    let text = page.update(&systems());
+    fs::write(page.path(), text.replace(" | ", "   | ").replace("| ---", "| :-----")).unwrap();
+    assert_eq!(page.update(&systems()), text);
+    fs::remove_file(page.data()).unwrap();
+    assert_eq!(page.update(&systems()), text);
+}
+
+#[test]
+fn a_run_of_another_version_drops_the_rows_of_the_previous_one() {
+    let (page, mut later) = (Page::new(""), systems());
+    page.update(&later);
+    later[0].rows[1].runs.clear();
+    later[0].rows[0].runs.iter_mut().for_each(|run| run.scope.version = Some("9.9".into()));
+    let text = page.update(&later);
+    let [cuts, _] = rows(&text);
+    assert!(cuts[2].starts_with("| **etcd 9.9** |") && cuts[3].starts_with("| **redis"), "{text}");
 }
 
 #[test]
@@ -130,17 +216,16 @@ fn what_is_promised_of_transactions_stands_beside_what_held() {
     systems[0].isolated = vec![sample::isolated(), sample::isolated()];
     systems[0].isolated[1].runs.clear();
     systems[0].isolated[1].settings = sample::settings(&[("read", "own")]);
-    let marks = super::markdown::NoMarks.to_string();
-    let marks: Vec<&str> = marks.lines().filter(|line| line.starts_with("<!--")).collect();
-    let text = into_markdown(&marks[4..].join("\n"), &systems).unwrap();
+    let page = Page::with(&markers("matrix, isolation", ""));
+    let text = page.update(&systems);
     let row = "| **etcd 3.4.23** | no settings | repeatable read (\"REPEATABLE READ\") | \
                ✗ strong snapshot isolation | repeatable read (G2-item) | 2 |";
     let row = format!("{row} {} |", origin());
     assert_eq!(text.lines().filter(|line| line.starts_with("| **")).collect::<Vec<_>>(), [row]);
-    assert_eq!(into_markdown(&text, &systems).unwrap(), text);
+    assert_eq!(page.update(&systems), text);
     let table = table(&systems, Screen::PLAIN);
     assert!(table.contains("✗ etcd no settings: documented as repeatable read"), "{table}");
-    let page = page(&systems, Path::new(FOLDER), "2026-07-01 14:03 UTC").unwrap();
+    let page = super::page(&systems, Path::new(FOLDER), "2026-07-01 14:03 UTC").unwrap();
     assert!(page.contains("<td>repeatable read (G2-item)</td>"), "{page}");
 }
 
@@ -152,7 +237,8 @@ fn what_a_broker_kept_stands_among_the_verdicts() {
     row.runs.iter_mut().for_each(|run| run.kept = Some(true));
     row.judge(2, true);
     assert_eq!(row.standing, Standing::AsExpected);
-    let text = into_markdown(&readme(""), std::slice::from_ref(&broker)).unwrap();
+    let page = Page::new("");
+    let text = page.update(std::slice::from_ref(&broker));
     assert!(text.contains("| no settings | none | - |"), "{text}");
     assert!(text.contains("| - | - | - | no anomaly 2x |"), "{text}");
     broker.rows[0].runs[1].kept = Some(false);
@@ -175,24 +261,10 @@ fn the_markdown_omits_unmeasured_rows_and_escapes_the_others() {
     let measured = row(&[("read", "<a>|b")], &[Kind::AP], &[Kind::AP]);
     let partly = system("partly", &[Kind::CP], vec![row(&[], &[Kind::CP], &[]), measured]);
     let absent = system("absent", &[Kind::CP], vec![row(&[], &[Kind::CP], &[])]);
-    let text = into_markdown(&readme(""), &[absent, partly]).unwrap();
+    let page = Page::new("");
+    let text = page.update(&[absent, partly]);
     let [line] = rows(&text)[0][2..] else { panic!("{text}") };
     assert!(line.starts_with("| **partly 3.4.23** | read=&lt;a>\\|b | "), "{line}");
-}
-
-#[test]
-fn a_row_of_an_earlier_release_has_only_what_its_verdict_implies() {
-    let kept = "| **old 1** | read=log | **CP** | PC/EC | ✓ CP under network faults; no violations | **CP 3x** |";
-    let mut other = system("other", &[], vec![row(&[], &[Kind::AP], &[Kind::AP])]);
-    other.named = true;
-    let others = [other];
-    let upgraded = "| **old 1** | read=log | not measured | none | one | - | **CP** | - | \
-                    ✓ CP under network faults; no violations | CP 3x | not recorded |";
-    for details in ["", " linearizable (9 keys) |"] {
-        let text = into_markdown(&readme(&format!("{kept}{details}\n")), &others).unwrap();
-        assert_eq!(rows(&text)[0][2], upgraded);
-        assert_eq!(into_markdown(&text, &others).unwrap(), text);
-    }
 }
 
 #[test]
@@ -220,14 +292,15 @@ fn round_trips_are_a_range_over_the_nodes() {
 
 #[test]
 fn systems_that_were_named_leave_the_others_in_the_markdown() {
-    let text = into_markdown(&readme(""), &systems()).unwrap();
+    let page = Page::new("");
+    let text = page.update(&systems());
     let lines = |text: &str| text.lines().map(str::to_string).collect::<Vec<_>>();
     let mut named = vec![
         system("redis", &[], vec![row(&[], &[Kind::AP], &[Kind::AP; 3])]),
         system("new", &[], vec![row(&[], &[Kind::AP], &[Kind::AP])]),
     ];
     named.iter_mut().for_each(|system| system.named = true);
-    let merged = into_markdown(&text, &named).unwrap();
+    let merged = page.update(&named);
     let (old, merged) = (lines(&text), lines(&merged));
     let changed: Vec<usize> = (0..old.len()).filter(|at| old[*at] != merged[*at]).collect();
     let redis = old.iter().position(|line| line.contains("**redis")).unwrap();
@@ -239,25 +312,27 @@ fn systems_that_were_named_leave_the_others_in_the_markdown() {
 
 #[test]
 fn a_selected_version_and_the_installed_one_keep_each_others_rows() {
-    let before = into_markdown(&readme(""), &systems()).unwrap();
+    let page = Page::new("");
+    let before = page.update(&systems());
     let mut selected = system("redis@3.4.23", &[], vec![row(&[], &[Kind::AP], &[Kind::AP])]);
     (selected.named, selected.product) = (true, Some("redis".into()));
     let selected = [selected];
-    let text = into_markdown(&before, &selected).unwrap();
+    let text = page.update(&selected);
     let start = "| **redis 3.4.23** (`redis@3.4.23`) | no settings | ";
     assert!(rows(&text)[0][2].starts_with(start), "{text}");
     assert_eq!(rows(&text)[0][3..], rows(&before)[0][2..]);
-    assert_eq!(into_markdown(&text, &selected).unwrap(), text);
-    assert_eq!(into_markdown(&text, &systems()).unwrap(), text);
+    assert_eq!(page.update(&selected), text);
+    assert_eq!(page.update(&systems()), text);
 }
 
 /// The cells of a system's only row, from `lost writes` to `CAP verdict`. They must survive without the runs.
 fn observations(row: Row) -> String {
     let mut stores = [system("store", &[], vec![row])];
-    let text = into_markdown(&readme(""), &stores).unwrap();
+    let page = Page::new("");
+    let text = page.update(&stores);
     stores[0].rows[0].runs.clear();
     stores[0].rows[0].judge(1, false);
-    assert_eq!(into_markdown(&text, &stores).unwrap(), text);
+    assert_eq!(page.update(&stores), text);
     Vec::from_iter(rows(&text)[0][2].split(" | ").skip(2).take(5)).join(" | ")
 }
 
@@ -328,7 +403,8 @@ fn a_note_or_a_counterexample_qualifies_a_promised_isolation_level() {
 
 #[test]
 fn what_was_not_measured_now_stays_in_the_markdown() {
-    let text = into_markdown(&readme(""), &systems()).unwrap();
+    let page = Page::new("");
+    let text = page.update(&systems());
     let mut later = systems();
     later.truncate(1);
     later[0].named = true;
@@ -338,55 +414,47 @@ fn what_was_not_measured_now_stays_in_the_markdown() {
         row.uncut.runs.clear();
         row.judge(1, false);
     }
-    assert_eq!(into_markdown(&text, &later).unwrap(), text);
+    assert_eq!(page.update(&later), text);
     // Of the half that is measured now, the new result stands there.
     later[0].rows[0].uncut.runs.push(crate::matrix::sample::uncut_run());
     later[0].rows[0].judge(1, false);
-    let text = into_markdown(&text, &later).unwrap();
+    let text = page.update(&later);
     let [cuts, uncut] = rows(&text);
     assert!(cuts[2].contains("| CP | - | not audited | CP 3x |"), "{text}");
     assert_eq!(uncut.len(), 2 + 2, "{text}");
 }
 
 #[test]
-fn a_table_of_an_earlier_version_gets_the_column_that_it_lacks() {
-    let old = "| system | claimed | with | behaved | what was seen |\n| --- | --- | --- | --- | --- |\n\
-               | **old 1** | CP | default settings | **C, halts 3x** | it was linearizable |\n\
-               |  |  | one=1 | **single copy 2x** | one node has it |\n";
-    let mut other = system("other", &[], vec![row(&[], &[Kind::AP], &[Kind::AP])]);
-    other.named = true;
-    let text = into_markdown(&readme(old), &[other]).unwrap();
-    let [cuts, _] = rows(&text);
-    assert!(cuts[2].contains("| C, halts | - | not audited | C, halts 3x |"), "{text}");
-    assert!(cuts[3].contains("| single copy | - | - | single copy 2x |"), "{text}");
-}
-
-#[test]
 fn an_audit_or_one_run_with_a_counterexample_decides_the_row_and_the_overview() {
-    let old = "| **store 1** | CP | default settings | **CP 2x, neither 1x** | PC/EC | seen |\n\
-               |  | read=weak | **CP** | PC/EC | ✗ neither CP nor AP under network faults; stale reads (1 episode) \
-               | **CP 3x** | seen |\n\
-               |  |  | read=lease | **CP 3x** | PC/EC | seen |\n\
-               |  |  | read=log | **CP 3x** | PC/EC | seen |\n";
     let reads = [&[][..], &[("read", "weak")], &[("read", "lease")], &[("read", "log")]];
-    let mut store = system("store", &[Kind::CP], reads.map(|it| row(it, &[Kind::CP], &[])).into());
+    let mut rows = reads.map(|it| row(it, &[Kind::CP], &[Kind::CP; 3]));
+    rows[0] = row(&[], &[Kind::CP], &[Kind::CP, Kind::Neither, Kind::CP]);
+    let mut stores = [system("store", &[Kind::CP], rows.into())];
+    let page = Page::with(&(markers("matrix", "") + &markers("matrix, overview", "")));
+    page.update(&stores);
+    let mut data: serde_json::Value =
+        serde_json::from_slice(&fs::read(page.data()).unwrap()).unwrap();
+    let text = "✗ neither CP nor AP under network faults";
+    data["partitions"][0]["rows"][1]["result"]["audit"] =
+        serde_json::json!({ "text": text, "cap": "neither", "passed": false });
+    fs::write(page.data(), data.to_string()).unwrap();
+    fs::write(page.path(), markers("matrix", "") + &markers("matrix, overview", "")).unwrap();
+    // The recipe's labels apply to the stored results.
+    let [store] = &mut stores;
+    store.rows.iter_mut().for_each(|row| row.runs.clear());
     store.vendor = Some("weak reads can be stale".into());
     store.rows[1].labels.vendor_default = true;
     store.rows[2].labels.counterexample = Some("stale reads after a pause".into());
-    let marks = super::markdown::NoMarks.to_string();
-    let overview: Vec<&str> =
-        marks.lines().filter(|line| line.contains("matrix, overview")).collect();
-    let stores = [store];
-    let text = into_markdown(&(readme(old) + &overview.join("\n")), &stores).unwrap();
+    let text = page.update(&stores);
     for part in [
-        "| neither | - | - | CP 2x, neither 1x | not recorded |",
+        "| neither | - | - | CP 2x, neither 1x |",
         "| none tested (weak reads can be stale) | neither | read=lease: CP | ✗ neither CP nor AP",
         "| CP; known counterexample: stale reads after a pause | - | not audited |",
-        "| **store 1** | read=weak (vendor default) | not measured | none | one | none tested",
+        "| **store 3.4.23** | read=weak (vendor default) | not measured | none | one | none tested",
     ] {
         assert!(text.contains(part), "{part}\n{text}");
     }
-    assert_eq!(into_markdown(&text, &stores).unwrap(), text);
+    assert_eq!(page.update(&stores), text);
 }
 
 #[test]
@@ -397,32 +465,9 @@ fn a_counterexample_under_network_faults_overrules_clean_partitions() {
     store.rows[0].labels.counterexample = Some("stale reads at a deposed leader".into());
     store.rows[0].judge(3, true);
     let stores = [store];
-    let text = into_markdown(&readme(""), &stores).unwrap();
+    let page = Page::new("");
+    let text = page.update(&stores);
     let cells =
         "| neither; known counterexample: stale reads at a deposed leader | - | - | CP 3x |";
     assert!(text.contains(cells), "{text}");
-    let mut positions = Positions::default();
-    positions.update(&stores, Path::new(FOLDER));
-    assert!(!pictures(&positions).unwrap()[0].contains(">store"));
-}
-
-#[test]
-fn stored_positions_keep_the_rows_that_were_not_measured_again() {
-    let mut positions = Positions::default();
-    positions.update(&systems(), Path::new(FOLDER));
-    let stored = serde_json::to_string(&positions).unwrap();
-    let mut positions: Positions = serde_json::from_str(&stored).unwrap();
-    let mut later = systems();
-    later.truncate(1);
-    later[0].rows[0].labels.counterexample = Some("stale reads after a pause".into());
-    for row in &mut later[0].rows {
-        row.runs.clear();
-        row.uncut.runs.clear();
-    }
-    positions.update(&later, Path::new(FOLDER));
-    let [cuts, uncut] = pictures(&positions).unwrap();
-    for label in [">etcd †</text>", ">etcd read=serializable</text>", ">redis</text>"] {
-        assert!(cuts.contains(label), "{label}\n{cuts}");
-    }
-    assert!(uncut.contains(">etcd read=serializable</text>"), "{uncut}");
 }

@@ -1,5 +1,6 @@
 //! What the runs of a row with clean partitions observed, as cells of the partition table.
 
+use serde::{Deserialize, Serialize};
 use splitbrain_analysis::Summary;
 use splitbrain_checkers::ladder::{Model, Standing};
 use splitbrain_checkers::verdict::Kind;
@@ -13,12 +14,14 @@ pub const NONE: &str = "-";
 pub const NOT_MEASURED: &str = "not measured";
 const ZERO: &str = "none";
 
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Observations {
     pub lost_writes: String,
     pub stale_reads: String,
     pub sides: String,
     /// Whether the row's guarantee held. `None` if it has none, or if a run did not decide it.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub guarantee_held: Option<bool>,
 }
 

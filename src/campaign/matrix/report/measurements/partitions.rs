@@ -1,6 +1,7 @@
-//! The rows of the partition table. A row's runs and audit may exist only in the table that was written before.
+//! The rows of the partition table. A row's runs and audit may exist only in the data file.
 //! The details of single runs are left to `matrix.html`.
 
+use serde::{Deserialize, Serialize};
 use splitbrain_analysis::Summary;
 use splitbrain_checkers::ladder::Model;
 use splitbrain_checkers::verdict::Kind;
@@ -9,23 +10,33 @@ use splitbrain_report::sections::labels::State;
 use splitbrain_spec::Behaviour;
 
 use super::observations::{NONE, NOT_MEASURED, Observations};
-use super::{Block, escaped, origin};
-use crate::matrix::report::audit::{self, NOT_AUDITED};
-use crate::matrix::report::matrix_tables::{PartitionRow, names_counterexample, names_settings};
+use super::{Entry, escaped, origin, stored};
+use crate::matrix::report::audit;
 use crate::matrix::{Audited, Row, System, is_consistent, settle};
 
-pub const HEAD: &str = "\
-| system | settings | lost writes | stale reads | sides that served | the vendor's promise | CAP verdict | \
-another verdict with | audit | runs | splitbrain |
-| --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |
-";
-pub const HELD: &str = "**held**";
-pub const VIOLATED: &str = "**violated**";
+const HELD: &str = "**held**";
+const VIOLATED: &str = "**violated**";
 /// A row's note that begins with this replaces a consistent verdict.
 const SINGLE_PRIMARY: &str = "single primary";
 
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Partitions {
+    pub runs: Runs,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub audit: Option<Audit>,
+    /// This and the next fields follow from the runs, the audit and the recipe. Each update of the system
+    /// derives them again.
+    pub needs_audit: bool,
+    pub promise: String,
+    pub verdict: String,
+    /// The other verdicts that other settings have.
+    pub alternatives: String,
+}
+
 /// The runs with clean partitions.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Runs {
     /// The verdicts with their counts. After a semicolon, why a run failed whatever its verdict.
     pub text: String,
@@ -36,22 +47,24 @@ pub struct Runs {
     pub origin: String,
 }
 
-#[derive(Debug, Clone, PartialEq)]
-pub struct AuditCell {
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Audit {
     pub text: String,
     pub cap: Option<Kind>,
-    pub state: State,
+    /// `None` if it is incomplete and found no violation.
+    pub passed: Option<bool>,
 }
 
 /// A row that has runs or an audit.
 struct Measured<'r> {
     row: &'r Row,
     runs: Runs,
-    audit: Option<AuditCell>,
+    audit: Option<Audit>,
 }
 
 impl Runs {
-    pub fn none() -> Runs {
+    fn none() -> Runs {
         let observations = Observations::implied_by(None);
         Runs { text: NONE.into(), verdicts: Vec::new(), observations, origin: NONE.into() }
     }
@@ -95,7 +108,7 @@ fn failure(run: &Summary) -> Option<&str> {
 }
 
 /// `kept` and `broken` would read as a judgement of a promise that the vendor may not have made.
-pub fn run_word(verdict: Behaviour) -> &'static str {
+fn run_word(verdict: Behaviour) -> &'static str {
     match verdict {
         Behaviour::Kept => "no anomaly",
         Behaviour::Broken => "anomalies",
@@ -103,8 +116,8 @@ pub fn run_word(verdict: Behaviour) -> &'static str {
     }
 }
 
-impl AuditCell {
-    pub fn of(audit: &Audited) -> AuditCell {
+impl Audit {
+    pub fn of(audit: &Audited) -> Audit {
         // An audit may be of other versions than the runs in its row.
         let target = audit.scorecard.subject.version.iter().map(|it| format!("version {it}"));
         let run = audit.partitions.iter().chain(&audit.counterexample).take(1);
@@ -114,7 +127,9 @@ impl AuditCell {
         if !versions.is_empty() {
             text += &format!(" ({})", versions.join(", "));
         }
-        AuditCell { text: escaped(&text), cap: audit.cap(), state: audit::state(audit) }
+        let state = audit::state(audit);
+        let passed = (state != State::Unknown).then_some(state == State::Valid);
+        Audit { text: escaped(&text), cap: audit.cap(), passed }
     }
 }
 
@@ -122,45 +137,31 @@ fn listed(parts: &[String]) -> String {
     if parts.is_empty() { NONE.into() } else { parts.join("; ") }
 }
 
-/// Only a claim of consistency needs an audit.
-pub fn unaudited(verdict: Option<Behaviour>) -> &'static str {
-    match verdict.and_then(Behaviour::kind) {
-        Some(Kind::CP | Kind::CHalts) => NOT_AUDITED,
-        _ => NONE,
-    }
-}
-
 /// A row for every choice of settings that has a run or an audit.
-pub fn rows(system: &System, old: &Block) -> Block {
+pub fn rows(system: &System, old: &[Entry<Partitions>]) -> Vec<Entry<Partitions>> {
     let all = Vec::from_iter(system.rows.iter().filter_map(|row| Measured::of(row, old)));
-    let cells = |it: &Measured<'_>| {
-        let Runs { text, observations, origin, .. } = it.runs.clone();
-        let unaudited = || unaudited(it.verdict()).to_string();
-        vec![
-            String::new(),
-            escaped(&it.row.label()),
-            observations.lost_writes,
-            observations.stale_reads,
-            observations.sides,
-            it.promise(system),
-            it.qualified_verdict(),
-            it.alternatives(&all),
-            it.audit.as_ref().map_or_else(unaudited, |audit| audit.text.clone()),
-            text,
-            origin,
-        ]
+    let entry = |it: &Measured<'_>| {
+        let result = Partitions {
+            runs: it.runs.clone(),
+            audit: it.audit.clone(),
+            // Only a claim of consistency needs an audit.
+            needs_audit: it.audit.is_none()
+                && matches!(it.verdict().and_then(Behaviour::kind), Some(Kind::CP | Kind::CHalts)),
+            promise: it.promise(system),
+            verdict: it.qualified_verdict(),
+            alternatives: it.alternatives(&all),
+        };
+        Entry::of_row(it.row, result)
     };
-    all.iter().map(cells).collect()
+    all.iter().map(entry).collect()
 }
 
 impl<'r> Measured<'r> {
-    fn of(row: &'r Row, old: &Block) -> Option<Measured<'r>> {
-        let mut earlier = old.iter().filter_map(|cells| PartitionRow::read(cells));
-        let earlier = earlier
-            .find(|it| names_settings(it.settings, &row.settings, &row.plan.target.settings));
-        let (earlier_runs, earlier_audit) = earlier.map(|it| (it.runs, it.audit)).unzip();
-        let audit = row.audit().map(AuditCell::of).or(earlier_audit.flatten());
-        let runs = Runs::of(row).or(earlier_runs).or_else(|| audit.is_some().then(Runs::none))?;
+    fn of(row: &'r Row, old: &[Entry<Partitions>]) -> Option<Measured<'r>> {
+        let old = stored(old, &row.settings, &row.plan);
+        let audit = row.audit().map(Audit::of).or_else(|| old?.audit.clone());
+        let runs = Runs::of(row).or_else(|| Some(old?.runs.clone()));
+        let runs = runs.or_else(|| audit.is_some().then(Runs::none))?;
         Some(Measured { row, runs, audit })
     }
 
@@ -174,8 +175,8 @@ impl<'r> Measured<'r> {
         self.measured_verdict().map(|measured| self.row.with_counterexample(measured))
     }
 
-    fn has_audit(&self, state: State) -> bool {
-        self.audit.as_ref().is_some_and(|audit| audit.state == state)
+    fn audit_passed(&self) -> Option<bool> {
+        self.audit.as_ref()?.passed
     }
 
     fn is_single_primary(&self) -> bool {
@@ -197,11 +198,11 @@ impl<'r> Measured<'r> {
     fn qualified_verdict(&self) -> String {
         let mut parts = Vec::new();
         if !self.is_single_primary() {
-            let mark = if self.has_audit(State::Valid) { "**" } else { "" };
+            let mark = if self.audit_passed() == Some(true) { "**" } else { "" };
             parts.extend(self.label().map(|label| format!("{mark}{label}{mark}")));
         }
         parts.extend(self.row.labels.note.as_deref().map(escaped));
-        let is_named = |known: &str| self.audit.iter().any(|it| names_counterexample(it, known));
+        let is_named = |known: &str| self.audit.iter().any(|it| it.text.contains(known));
         let is_unseen = self.measured_verdict().is_some_and(is_consistent);
         let known = self.row.labels.counterexample.as_deref().map(escaped);
         let known = known.filter(|known| is_unseen && !is_named(known));
@@ -236,7 +237,7 @@ impl<'r> Measured<'r> {
     fn promise(&self, system: &System) -> String {
         let tested = self.row.labels.guarantee.map(|guarantee| {
             let result = match self.guarantee_held(guarantee) {
-                Some(true) if self.has_audit(State::Refuted) => {
+                Some(true) if self.audit_passed() == Some(false) => {
                     format!("{HELD} in partitions, but see the audit")
                 }
                 Some(true) => HELD.into(),
