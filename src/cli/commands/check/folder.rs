@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::finding::Validity;
-use splitbrain_checkers::format::ProblemKind;
+use splitbrain_checkers::format::{FormatError, ProblemKind};
 use splitbrain_spec::Note;
 use splitbrain_support::exit::Exit;
 use splitbrain_support::progress;
@@ -169,7 +169,10 @@ fn row(
         Err(error @ Refusal::Model(_)) => return Err(error),
         Err(refusal) => {
             row.why = refusal.to_string();
-            if matches!(refusal, Refusal::NoHistory(_)) {
+            // A file that cannot be decoded may have a violation, so it stays unknown.
+            if let Refusal::NoHistory(error) = &refusal
+                && !matches!(error, FormatError::UnmarkedUtf16 { .. })
+            {
                 row.answer = Word::NoHistory;
             }
             serde_json::to_value(Unchecked { file: name, result: row.answer, reason: &row.why })
@@ -381,6 +384,9 @@ mod tests {
             ["splitbrain", "check", "--model", "register", store.path().to_str().unwrap()];
         let arguments = arguments_of(arguments);
         assert_eq!(check(arguments.model.unwrap(), &Request::from(&arguments)), Exit::Valid);
+        let unmarked = Vec::from_iter(told.encode_utf16().flat_map(u16::to_le_bytes));
+        std::fs::write(store.path().join("other.txt"), unmarked).unwrap();
+        assert_eq!(check(arguments.model.unwrap(), &Request::from(&arguments)), Exit::Unknown);
     }
 
     #[test]
