@@ -189,12 +189,6 @@ pub fn make_driver(
     config: &serde_json::Value,
     settings: &BTreeMap<String, String>,
 ) -> Result<Arc<dyn Driver>, DriverError> {
-    // The `driver_config` of a plan also holds the controller's own data.
-    let config = &mut config.clone();
-    if config.as_object_mut().is_some_and(|it| it.remove("$splitbrain").is_some() && it.is_empty())
-    {
-        config.take();
-    }
     match driver_lines().find(|(known, _)| *known == name) {
         Some((_, make)) => make(config, settings).map_err(DriverError::Mistakes),
         None => Err(DriverError::Unknown { name: name.to_string() }),

@@ -9,6 +9,7 @@ use splitbrain_sandbox::image::spec::ContainerSpec;
 use splitbrain_support::duration;
 
 use super::Membership;
+use super::format::is_default;
 use super::kinds::restart::Settings;
 use super::kinds::run::Commands;
 
@@ -32,19 +33,25 @@ pub struct Configuration {
 
 /// How a server is started. Three placeholders are left for the run to fill: `{data}` (the
 /// node's data directory), `{self}` (the splitbrain binary) and `{tools}` (what splitbrain installed).
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct ServerSpec {
     /// Shell command that runs it in the foreground. Empty for the entry point of its image.
     pub start: String,
     /// The image in which all its commands run. `None`: they run on the host's files.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub container: Option<ContainerSpec>,
     /// A shell command that runs on the first node before any node restarts, if all were down.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub recover: Option<String>,
     /// Other processes of the node. They start before the server, in this order.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub beside: Vec<Process>,
     /// Whether processes that exit by themselves are restarted. Otherwise an exit ends the run.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub restart: bool,
     /// Patterns that no line of its logs may match.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub errors: Vec<String>,
     pub environment: BTreeMap<String, String>,
     /// Files written into the node's data directory before it starts: relative path to content.
@@ -52,6 +59,7 @@ pub struct ServerSpec {
     /// `None`: it is ready when clients get a response.
     pub ready: Option<Ready>,
     /// How it leaves the cluster and joins it again, where a planned fault needs that.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub members: Option<Membership>,
 }
 

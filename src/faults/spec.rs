@@ -3,9 +3,11 @@
 use std::fmt;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 use splitbrain_support::duration;
 
+use super::format::is_default;
 use super::kinds::partition::PARTITION;
 use super::kinds::partition::shape::Partition;
 use super::kinds::upgrade::UPGRADE;
@@ -13,22 +15,28 @@ use super::recipe::Rendered;
 use super::{Choice, Fault, Options, Roles, Trigger};
 
 /// A fault as a workload specifies it.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct FaultSpec {
     /// The name of its kind in [`KINDS`](super::KINDS).
     pub fault: String,
     pub target: FaultTarget,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub options: Options,
     /// The nodes that the seed drew: all of them in random order, or as many as the shape of a partition
     /// [draws](Partition::draws). Empty until the plan is complete.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub drawn: Vec<Name>,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub timing: Timing,
     /// `between`: a [one-way](Partition::OneWay) partition also blocks the opposite direction.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub both_ways: bool,
 }
 
 /// What a fault applies to.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum FaultTarget {
     Nodes(Choice),
     /// The links that a partition of this shape blocks.
@@ -36,19 +44,26 @@ pub enum FaultTarget {
 }
 
 /// When a fault starts and ends. The default is the whole phase.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Timing {
     /// The offset from the start of the phase.
+    #[serde(default, with = "duration", skip_serializing_if = "is_default")]
     pub from: Duration,
     /// Zero: until the phase ends.
+    #[serde(default, with = "duration", skip_serializing_if = "is_default")]
     pub lasts: Duration,
     /// The interval from one node to the next. Zero: all nodes at once.
+    #[serde(default, with = "duration", skip_serializing_if = "is_default")]
     pub rolling: Duration,
     /// Delays the start until this event. It is armed at `from`.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub when: Option<Trigger>,
     /// Ends the fault at this event, unless `lasts` or the phase ends it first.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub until: Option<Trigger>,
     /// Whether `primary` and `replica` mean the nodes that had these roles at the start of the phase.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub fixed_roles: bool,
 }
 

@@ -16,10 +16,11 @@ use super::{Choice, is_role};
 const EXPLICIT: &str = "service:";
 
 /// What a node is to the run. Its [`Roles`] say what it is to the cluster. Clusters list their nodes in this order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NodeRole {
     /// The driver connects to it.
+    #[default]
     Database,
     /// It takes part in faults, but has neither a driver nor clients.
     Supporting,

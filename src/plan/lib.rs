@@ -3,11 +3,11 @@
 //! The three are parsed into trees that keep the position of every value, and are validated together. All
 //! errors are reported at once, before anything starts.
 //!
-//! - [`load()`]: turns a [`Request`] into a [`Plan`], or returns all [`Mistakes`]
-//! - [`stored`]: writes and reads `plan.yaml`
-//! - [`printed`]: the output of `splitbrain plan`
+//! - [`load_spec`]: turns a `RunRequest` into a `RunSpec`, or returns all [`Mistakes`]
+//! - [`plan_file`]: writes and reads `plan.yaml`
+//! - [`summary`]: the output of `splitbrain plan`
 //!
-//! Internally it produces a `RunSpec`. Each folder imports only those before it:
+//! Each folder imports only those before it:
 //!
 //! | Folder | Job |
 //! | --- | --- |
@@ -15,7 +15,7 @@
 //! | `rules` | validates a workload against a cluster |
 //! | `cluster` | reads a recipe and resolves it with its settings |
 //! | `workload` | reads a workload and adapts it to the cluster |
-//! | `format` | defines `plan.yaml`, and converts it to and from the spec |
+//! | `migrate` | reads the `plan.yaml` of earlier releases |
 //! | `load` | runs the stages: read, adapt, validate, resolve |
 //! | `output` | writes `plan.yaml`, workload files, schemas, the summary and the notes before a run |
 //!
@@ -23,8 +23,8 @@
 
 mod arguments;
 mod cluster;
-mod format;
 mod load;
+mod migrate;
 mod output;
 mod registry;
 mod rules;

@@ -8,12 +8,12 @@ use std::sync::LazyLock;
 use splitbrain_checkers::history::Function;
 use splitbrain_spec::TargetRef;
 use splitbrain_spec::built_in::TARGETS;
-use splitbrain_spec::format::encode_types;
 use splitbrain_support::names::hint;
 use splitbrain_targets::driver::Driver;
 use splitbrain_targets::{DriverError, Mistake};
 use splitbrain_workload::REGISTRY;
 use splitbrain_workload::native_types::{NativeType, NativeTypes};
+use splitbrain_workload::stored_types::encode_types;
 
 /// Targets and drivers that exist.
 pub struct Registry<'a> {

@@ -28,6 +28,8 @@ use std::time::Duration;
 use hooks::Hooks;
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Function;
+use splitbrain_faults::format::is_default;
+use splitbrain_support::duration;
 use splitbrain_targets::maelstrom;
 use versions::Versions;
 
@@ -36,7 +38,7 @@ use super::{
     Stack, Survey,
 };
 
-/// Stands for a missing driver in `plan.yaml` and in output.
+/// Stands for a missing driver in output, and in plans of format 1.
 pub const NO_DRIVER: &str = "none";
 
 /// A recipe with its settings applied, and every placeholder filled in that is known before the run.
@@ -44,29 +46,39 @@ pub const NO_DRIVER: &str = "none";
 ///
 /// A run starts and configures nothing on an existing cluster, so `version`, `prepare`, `sysctl` and
 /// `needs` are empty there.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct TargetSpec {
     pub name: String,
     /// The recipe's description. `None` for an existing cluster, which may have another topology.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub about: Option<String>,
     /// The directory of its file, where relative paths in the driver's section start. `None`: built in.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub folder: Option<PathBuf>,
     /// `None` exactly if there is no database node.
     pub driver: Option<String>,
     /// The driver's section of the target file (`http:` for `driver: http`), or null.
     pub driver_config: serde_json::Value,
     /// `primary: false` with an external driver, which then need not implement `primary`.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub no_primary: bool,
     /// Whether the driver uses the table `registers` of an existing cluster. A run decides that when it starts,
     /// and does not store it.
+    #[serde(skip)]
     pub adopts_table: bool,
     pub nodes: Nodes,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub survey: Survey,
     /// The programs, containers and hosts that use an existing cluster, and take no part in its failovers.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub applications: Vec<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub stack: Stack,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub errors: LogErrors,
     /// Whether each node of the sandbox has a second address.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub second_ip: bool,
     /// Where the clients of each node run.
     pub clients: Clients,
@@ -75,26 +87,39 @@ pub struct TargetSpec {
     /// The register operations that it supports with these settings.
     pub operations: Vec<Function>,
     /// The data types that it supports natively, besides registers.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub types: NativeTypes,
     /// The admin operations that the workload uses.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub admin: admin::Commands,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub hooks: Hooks,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub config: crate::config::Config,
     /// A shell command that prints the version, run once.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub version: Option<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub versions: Versions,
     /// Whether each node starts only when the previous one is ready.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub in_turn: bool,
     /// A shell command that runs once, outside the nodes, when all of them are up and before the
     /// readiness probe (`redis-cli --cluster create ...`).
+    #[serde(default, skip_serializing_if = "is_default")]
     pub prepare: Option<String>,
     /// The port on which every node must listen before `prepare` runs.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub listens: Option<u16>,
     /// How long a failover may take before the system counts as unavailable.
+    #[serde(with = "duration")]
     pub failover_allowance: Duration,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub replication: super::Replication,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub traits: super::Traits,
     /// How long clients work, unrecorded and on separate keys, before the timeline starts.
+    #[serde(with = "duration")]
     pub warm_up: Duration,
     /// Kernel settings of each node: `net.ipv4.tcp_retries2` to `4`.
     pub sysctl: BTreeMap<String, String>,

@@ -12,7 +12,7 @@ use super::{Note, RunSpec};
 
 /// The default is that of a workload without `adapt`, run without flags.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
+#[serde(default, deny_unknown_fields)]
 pub struct Decisions {
     /// Only `adapt` asks for `durable`, so an undecided result is a warning. Only in the plans up to 0.3.0.
     #[serde(skip_serializing_if = "Not::not")]

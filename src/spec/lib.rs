@@ -1,5 +1,7 @@
 //! The internal model of a run: what planning produces, and what every later stage reads.
 //!
+//! A [`RunSpec`] is also what `plan.yaml` stores.
+//!
 //! This crate is internal to splitbrain, and has no stable API.
 
 mod behaviour;
@@ -12,7 +14,6 @@ pub mod command;
 pub mod config;
 mod decisions;
 pub mod fail_fast;
-pub mod format;
 pub mod hunt;
 mod notes;
 mod overrides;

@@ -1,9 +1,13 @@
 //! What the user asked for, and the command line that asks for it again.
 
+mod target_text;
+
 use std::fmt;
 use std::path::Path;
 
+use serde::{Deserialize, Serialize};
 use splitbrain_containers::variables::words;
+use splitbrain_faults::format::is_default;
 use splitbrain_support::names::{aliases, canonical};
 
 use super::built_in::TARGETS;
@@ -11,7 +15,8 @@ use super::cluster::url::{ConnectionUrl, variable};
 use super::{Overrides, PodSelection, PodSite, Tolerance};
 
 /// The arguments of a run.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct RunRequest {
     /// A built-in name or the path of a YAML file.
     pub workload: String,
@@ -20,16 +25,22 @@ pub struct RunRequest {
     /// `NAME=VALUE` of each `--set`. Planning adds those of the workload.
     pub set: Vec<String>,
     /// `--control`: run the workload's control. Planning replaces it with the control's settings.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub control: bool,
     /// Without one, planning draws a seed.
     pub seed: Option<u64>,
     /// `--time 30s`: the total length of all phases except `settle`. They are scaled by one factor.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub time: Option<String>,
     /// Each `--expect`. They add to the expectations of the workload.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub expect: Vec<String>,
     /// Each `--fault`. Together they replace the faults of the workload.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub fault: Vec<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub overrides: Overrides,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub tolerance: Tolerance,
 }
 

@@ -3,6 +3,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use serde::{Deserialize, Serialize};
+use splitbrain_faults::format::is_default;
 use splitbrain_sandbox::hosts::Hosts;
 use splitbrain_workload::types::shell::ALLOW_FLAG;
 
@@ -11,9 +13,13 @@ use super::{
     Decisions, Member, ReportFlags, RunRequest, TargetRef, TargetSpec, WorkloadSpec, built_in,
 };
 
-/// Everything that is needed to execute a run, and to repeat it.
-#[derive(Debug, Clone, PartialEq)]
+/// Everything that is needed to execute a run, and to repeat it. Its serialised form is `plan.yaml`, so a new field
+/// at any depth needs a default that describes the plans without it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct RunSpec {
+    /// Always [`RunSpec::FORMAT`], because older plans are migrated when they are read.
+    pub format: u32,
     /// What the user asked for. The other fields determine the run.
     pub request: RunRequest,
     /// Seeds every random choice of the run.
@@ -22,17 +28,24 @@ pub struct RunSpec {
     pub target: TargetSpec,
     pub decisions: Decisions,
     /// The user's `-- COMMAND`.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub command: Option<UserCommand>,
     /// `--fail-fast`.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub fail_fast: bool,
     /// A hunt's run compares the replicas between episodes, and ends when they keep disagreeing or the
     /// cluster does not recover.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub for_hunt: bool,
     /// The name of the workload, if this is one of several [views](RunSpec::views).
+    #[serde(skip)]
     pub member: Option<String>,
 }
 
 impl RunSpec {
+    /// The version of `plan.yaml`. Renaming, moving or removing a field requires a new one, and a migration.
+    pub const FORMAT: u32 = 2;
+
     /// Whether any fault names the clients as one end of a link.
     pub fn names_clients(&self) -> bool {
         let nodes = self.target.nodes.all_names();

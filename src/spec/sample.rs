@@ -46,6 +46,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
         PhaseSpec::of_faults([splitbrain_faults::FaultSpec::partition(partition)], seconds(8))
     };
     RunSpec {
+        format: RunSpec::FORMAT,
         request: RunRequest::default(),
         seed: 42,
         decisions: Default::default(),

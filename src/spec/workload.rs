@@ -19,21 +19,26 @@ use std::time::Duration;
 
 use data::Data;
 use expect::{Expectation, Quantity};
+use serde::{Deserialize, Serialize};
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::Function;
+use splitbrain_faults::format::is_default;
 use splitbrain_faults::{BaselineNetwork, FaultSpec, FaultTarget, Needs, NodeState, Trigger};
+use splitbrain_support::duration;
 use splitbrain_workload::script::Script;
 use splitbrain_workload::types::shell::{Code, Shell};
 use splitbrain_workload::{Transaction, WorkloadType};
 
 use super::{Check, Load, Member, Partition, PhaseSpec};
 
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct WorkloadSpec {
     /// The file name without its extension.
     pub name: String,
     pub data_type: &'static dyn WorkloadType,
     /// The invariant that the application relies on, in its own words: "no seat is sold twice".
+    #[serde(default, skip_serializing_if = "is_default")]
     pub promise: Option<String>,
     /// The weight of each operation. At least one is positive.
     pub operations: BTreeMap<Function, u32>,
@@ -44,8 +49,10 @@ pub struct WorkloadSpec {
     /// [`AUTO_WRITES_PER_KEY`](splitbrain_workload::AUTO_WRITES_PER_KEY): keys retire around each fault.
     pub writes_per_key: Option<u32>,
     /// The shape of a transaction, for types that have transactions.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub transaction: Transaction,
     /// How long a client holds a lock.
+    #[serde(with = "duration")]
     pub hold: Duration,
     /// Logical clients per node.
     pub clients: usize,
@@ -54,26 +61,36 @@ pub struct WorkloadSpec {
     /// Whether the rate adapts, `routing`, `key-choice`, `long-timeout` and `retries`.
     pub load: Load,
     /// How long a client waits for a response before it records the operation as indeterminate.
+    #[serde(with = "duration")]
     pub timeout: Duration,
     /// The delays between the nodes throughout the run.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub network: BaselineNetwork,
     pub phases: Vec<PhaseSpec>,
     pub checks: Vec<Check>,
     /// The run must get one of the verdicts and meet all of the limits.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub expect: Vec<Expectation>,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub tolerance: super::Tolerance,
     /// `value-size` and `preload`.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub data: Data,
     /// `await-recovery`: whether each fault phase waits until the cluster has recovered from the last.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub await_recovery: bool,
     /// The server's options from `config` and `--config`. Those of the target file are not among them.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub config: Vec<crate::config::ServerInput>,
     /// The `setup`, `transactions` and `invariants` of `type: sql`.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub sql: Option<Script>,
     /// The commands that replace the driver's requests.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub shell: Option<Shell>,
     /// The entries of `workloads`. If there are any, the fields about clients are a copy of the first one's:
     /// use [`each`](Self::each) and [`change_each`](Self::change_each) for those.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub members: Vec<Member>,
 }
 

@@ -55,7 +55,7 @@ pub use properties::Properties;
 use rand::RngCore;
 pub use registry::{REGISTRY, TYPES, all, find};
 pub use rehearse::rehearse;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 use splitbrain_checkers::checker::Checker;
 use splitbrain_checkers::convergence;
 use splitbrain_checkers::history::{Function, Name, Value};
@@ -248,20 +248,5 @@ impl fmt::Debug for DataType {
 impl PartialEq for DataType {
     fn eq(&self, other: &DataType) -> bool {
         self.name == other.name
-    }
-}
-
-/// By its name.
-impl Serialize for DataType {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(self.name)
-    }
-}
-
-impl<'de> Deserialize<'de> for &'static DataType {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let name = String::deserialize(deserializer)?;
-        let unknown = || serde::de::Error::custom(format!("unknown data type `{name}`"));
-        DataType::find(&name).ok_or_else(unknown)
     }
 }

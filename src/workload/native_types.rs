@@ -1,5 +1,7 @@
 //! The data types that a target supports natively. Others are emulated with compare-and-set.
 
+use serde::{Deserialize, Serialize};
+
 use crate::DataType;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -12,7 +14,8 @@ pub struct NativeType {
 }
 
 /// In the driver's order. Registers need no entry.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Vec<String>", into = "Vec<String>")]
 pub struct NativeTypes(pub Vec<NativeType>);
 
 impl NativeTypes {

@@ -1,8 +1,7 @@
-//! The list in [`Target::types`](splitbrain_plan::Target::types) and [`Able::types`](splitbrain_plan::Able::types): each
-//! native type is followed by its restrictions, as in `set`, `grow-only-set`.
+//! [`NativeTypes`] as a list, which `plan.yaml` stores. Each type is followed by its restrictions, as in `set`,
+//! `grow-only-set`.
 
 use super::native_types::{NativeType, NativeTypes};
-use crate::DataType;
 
 const GROW_ONLY: &str = "grow-only-";
 const KEYLESS: &str = "keyless-";
@@ -27,25 +26,20 @@ pub fn decode_types(list: &[String]) -> NativeTypes {
     NativeTypes(names.map(native).collect())
 }
 
-fn is_restricted(list: &[String], restriction: &str, name: &str) -> bool {
-    list.iter().any(|entry| entry.strip_prefix(restriction) == Some(name))
+impl From<Vec<String>> for NativeTypes {
+    fn from(list: Vec<String>) -> NativeTypes {
+        decode_types(&list)
+    }
 }
 
-impl DataType {
-    /// Whether a database with these `native` types supports it natively.
-    pub fn is_native(&self, native: &[String]) -> bool {
-        decode_types(native).has(self)
+impl From<NativeTypes> for Vec<String> {
+    fn from(types: NativeTypes) -> Vec<String> {
+        encode_types(&types)
     }
+}
 
-    /// Whether the database's own sets, among the `native` types, do not support `remove`.
-    pub fn is_grow_only(&self, native: &[String]) -> bool {
-        is_restricted(native, GROW_ONLY, self.name)
-    }
-
-    /// Whether the database stores a single object of this type, so that all keys name the same one.
-    pub fn is_keyless(&self, native: &[String]) -> bool {
-        is_restricted(native, KEYLESS, self.name)
-    }
+fn is_restricted(list: &[String], restriction: &str, name: &str) -> bool {
+    list.iter().any(|entry| entry.strip_prefix(restriction) == Some(name))
 }
 
 #[cfg(test)]

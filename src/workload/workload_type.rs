@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use rand_chacha::ChaCha8Rng;
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Function, Name, Value};
 use splitbrain_support::error::HarnessFault;
@@ -214,6 +215,19 @@ impl Deref for dyn WorkloadType {
 impl fmt::Debug for dyn WorkloadType {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.info().fmt(f)
+    }
+}
+
+impl Serialize for dyn WorkloadType {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name)
+    }
+}
+
+impl<'de> Deserialize<'de> for &'static dyn WorkloadType {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let name = String::deserialize(deserializer)?;
+        crate::find(&name).ok_or_else(|| de::Error::custom(format!("unknown data type `{name}`")))
     }
 }
 

@@ -17,5 +17,6 @@ mod released;
 #[expect(dead_code, reason = "nothing here is retried")]
 mod shared;
 mod stored_campaigns;
+mod stored_plans;
 mod stored_runs;
 mod support;

@@ -3,13 +3,12 @@
 use std::fs;
 use std::path::Path;
 
-use serde_json::Value;
 use splitbrain_plan::{Mistakes, Registry, WORKLOADS, load_spec, plan_file};
 use splitbrain_spec::{RunRequest, RunSpec};
 
 use crate::hermetic::splitbrain;
 use crate::shared::tier;
-use crate::support::{assert_snapshot, transcript};
+use crate::support::{assert_snapshot, field_lines, transcript};
 
 const SEED: u64 = 7;
 const ADDRESSES: &str = "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003";
@@ -109,24 +108,12 @@ fn plan_yaml(case: &str) -> String {
     yaml
 }
 
-/// The workload and the extras of a plan, with one line for each field or phase.
+/// The lines of a plan that its workload can change.
 fn workload_lines(yaml: &str) -> String {
-    let mut plan: Value = serde_yaml::from_str(yaml).unwrap();
-    // Whether maps keep their order depends on the drivers of the build.
-    plan.sort_all_objects();
-    let sections = [&plan["workload"], &plan["target"]["driver_config"]["$splitbrain"]];
-    let mut text = format!("target: {} {}\n", plan["request"]["target"], plan["request"]["set"]);
-    for (name, value) in sections.into_iter().flat_map(|it| it.as_object().unwrap()) {
-        match (name.as_str(), value) {
-            ("phases", Value::Array(phases)) => {
-                text.extend(phases.iter().map(|it| format!("phase: {it}\n")))
-            }
-            // These are the recipe's.
-            ("about" | "admin" | "errors" | "hooks", _) => {}
-            _ => text += &format!("{name}: {value}\n"),
-        }
-    }
-    text
+    let fields = "decisions request.set request.target target.config target.no_primary \
+                  target.replication target.traits target.versions workload.";
+    let is_shown = |line: &String| fields.split(' ').any(|field| line.starts_with(field));
+    field_lines(yaml).into_iter().filter(is_shown).collect()
 }
 
 #[test]

@@ -3,7 +3,7 @@
 //! `runs/COMMIT/` has the small files of a run. `plan.yaml` and `partitions.jsonl` were recorded by those
 //! commits, except for 624a6d3; all other files are synthetic. The history is generated here.
 //! `runs/37b4dee-*/` are real runs, with the history compressed and without reports.
-//! `runs/84dd4ce-*/` and `runs/cf0bbec-*/` also keep the `summary.json` and `findings.json` of their release.
+//! The later ones also keep the `summary.json` and `findings.json` of their release.
 //! `stored_campaigns` has the results that consist of several runs, and `campaign::hunt` the hunts before 0.3.0.
 
 use std::fs::{self, File};
@@ -12,7 +12,6 @@ use std::path::Path;
 
 use flate2::read::GzDecoder;
 use serde_json::{Value, json};
-use splitbrain_plan::plan_file;
 use tempfile::TempDir;
 
 use crate::hermetic::splitbrain;
@@ -221,6 +220,13 @@ fn several_workloads_config_roles_and_a_cache_keep_the_conclusions_of_their_rele
     }
 }
 
+#[test]
+fn runs_of_0_4_and_0_5_keep_the_conclusions_of_their_release() {
+    for name in ["a0d6d91-run", "926c9e7-run"] {
+        assert_conclusions(name, 0, &["."]);
+    }
+}
+
 /// Releases dated a fault by its confirmation, which follows its command. They also took the node of a client
 /// for the server of its operation.
 fn correct_story(released: &mut Value, current: &Value) {
@@ -311,21 +317,6 @@ fn stored_runs_and_audits_keep_their_outcome() {
     assert_exit(&copy("624a6d3-audit"), &["report", "."], 1);
 }
 
-/// The released API cannot plan a command or `--fail-fast`, so no snapshot of `plan.yaml` has them.
-#[test]
-fn a_command_and_fail_fast_are_written_as_they_were_stored() {
-    let yaml = include_str!("runs/624a6d3/plan.yaml");
-    let written = plan_file::to_yaml(&plan_file::parse("plan.yaml", yaml).unwrap()).unwrap();
-    let section =
-        |yaml: &str| serde_yaml::from_str::<Value>(yaml).unwrap()["target"]["driver_config"].take();
-    for field in ["/$splitbrain/command", "/$splitbrain/fail_fast"] {
-        assert_eq!(
-            section(&written).pointer(field).unwrap(),
-            section(yaml).pointer(field).unwrap()
-        );
-    }
-}
-
 #[test]
 fn check_reaches_the_conclusion_of_the_run() {
     for name in ["37b4dee-drop-hint", "37b4dee-gossip-lww", "37b4dee-quorum", "cf0bbec-config"] {
@@ -381,4 +372,14 @@ fn a_damaged_record_makes_a_run_unknown_and_is_named() {
         assert_unknown(&run, &format!("line 1 of {file} is damaged"));
         assert_exit(&run, &["compare", ".", "."], 2);
     }
+}
+
+/// With several workloads, only the plan says where the histories are.
+#[test]
+fn a_plan_of_a_later_format_asks_for_an_upgrade() {
+    let run = copy("cf0bbec-workloads");
+    fs::write(run.path().join("plan.yaml"), "format: 3\n").unwrap();
+    let output = splitbrain(run.path(), &["report", "."]);
+    let printed = transcript(&output);
+    assert!(output.status.code() == Some(254) && printed.contains("upgrade"), "{printed}");
 }

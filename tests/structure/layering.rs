@@ -84,7 +84,7 @@ fn each_stage_of_the_planner_uses_only_earlier_ones() {
         "rules",
         "cluster",
         "workload",
-        "format",
+        "migrate",
         "load",
         "output",
     ];

@@ -8,7 +8,7 @@ use crate::{root, sources};
 
 /// Whether the file has a stored format, which cannot change.
 fn is_frozen(file: &Path) -> bool {
-    ["faults/format", "plan/format", "spec/format", "workload/stored_types.rs"]
+    ["faults/format", "plan/migrate", "workload/stored_types.rs"]
         .iter()
         .any(|it| file.starts_with(it))
 }

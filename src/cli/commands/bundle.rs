@@ -97,8 +97,8 @@ fn prepare(arguments: &BundleArgs) -> Result<Prepared> {
     let directory = run_directory(&arguments.run, &arguments.results)?;
     let shown = directory.display();
     let run = RunFolder::open(&directory).with_context(|| shown.to_string())?;
-    ensure!(run.has_history(), "{shown}: nothing was recorded");
     let mut plan = run.spec()?;
+    ensure!(run.has_history(), "{shown}: nothing was recorded");
     ensure!(
         !plan.target.is_attached() || arguments.control.is_empty() && arguments.command.is_empty(),
         "{shown} ran on an existing cluster, so its bundle has no reproduction. Remove `--control` \

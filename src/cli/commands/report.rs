@@ -138,13 +138,13 @@ fn report_run(directory: &Path, criteria: &Criteria, arguments: &ReportArgs) -> 
     if let Err(error) = folder.verify_lines() {
         return unjudged(folder.path(), &error.into());
     }
-    if !folder.has_history() {
-        return refuse(format!("{}: nothing was recorded", folder.path().display()));
-    }
     let mut plan = match folder.spec() {
         Ok(plan) => plan,
         Err(error) => return refuse(format!("{}: {error}", folder.path().display())),
     };
+    if !folder.has_history() {
+        return refuse(format!("{}: nothing was recorded", folder.path().display()));
+    }
     if let Err(exit) = criteria.apply(&mut plan) {
         return exit;
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
-use super::Configuration;
+use super::configuration::StoredConfiguration;
 use crate::Options;
 use crate::kinds::run::Commands;
 use crate::recipe::Rendered;
@@ -15,7 +15,7 @@ const RENDERED: &str = "rendered";
 #[derive(Serialize, Deserialize)]
 #[serde(untagged)]
 enum Stored {
-    Configurations(Vec<Configuration>),
+    Configurations(Vec<StoredConfiguration>),
     Commands(Commands),
 }
 
@@ -44,8 +44,9 @@ impl<'de> Deserialize<'de> for Options {
         match map.remove(RENDERED).and_then(|value| Stored::deserialize(value).ok()) {
             Some(Stored::Commands(commands)) => options.set_rendered(Rendered::Commands(commands)),
             Some(Stored::Configurations(all)) => {
-                options
-                    .set_rendered(Rendered::Configurations(all.iter().map(Into::into).collect()));
+                options.set_rendered(Rendered::Configurations(
+                    all.into_iter().map(Into::into).collect(),
+                ));
             }
             None => {}
         }

@@ -58,6 +58,7 @@ pub fn resolve(
     }
     draw::draw(&mut workload.phases, &target.nodes.topology(), seed);
     let mut plan = RunSpec {
+        format: RunSpec::FORMAT,
         request,
         seed,
         workload,

@@ -1,15 +1,17 @@
-//! Writes `plan.yaml`, and reads and validates it to repeat a run. `format` defines its fields.
+//! Writes `plan.yaml`, and reads and validates it to repeat a run. Its fields are those of [`RunSpec`].
 
-use std::fmt::Display;
 use std::path::Path;
+use std::sync::Arc;
 
+use serde::de::DeserializeOwned;
+use serde_json::json;
 use splitbrain_spec::workload::expect::Quantity;
-use splitbrain_spec::{Adaptation, PhaseSpec, RunSpec};
-use splitbrain_support::document;
+use splitbrain_spec::{Adaptation, PhaseSpec, RunSpec, is_plain_partition};
 use splitbrain_support::document::mistakes::{Mistake, Mistakes};
 use splitbrain_support::document::source::{Place, Source};
+use splitbrain_support::document::{self, Kind, Node};
 
-use crate::format::{DecodeError, decode, encode, fault_path};
+use crate::migrate::{self, RESERVED_KEY};
 use crate::rules::{self, Cluster, Subject, Unclear};
 use crate::workload::adapt::rotation;
 use crate::workload::draw;
@@ -18,7 +20,13 @@ const UNEDITED: &str = "a `plan.yaml` written by this or an earlier version of s
 
 /// A plan in the format of `plan.yaml`, with any secrets that it has. [`parse`] reads back an equal plan.
 pub fn to_yaml(plan: &RunSpec) -> Result<String, serde_yaml::ser::Error> {
-    encode(plan)
+    let mut plan = plan.clone();
+    if plan.has_members() {
+        // The manual promises scripts this list. Only `workload.members` is read back.
+        let names = plan.workload.members.iter().map(|it| json!({ "name": it.name }));
+        plan.target.driver_config[RESERVED_KEY] = json!({ "workloads": Vec::from_iter(names) });
+    }
+    serde_yaml::to_string(&plan)
 }
 
 /// Reads a `plan.yaml`. Someone may have edited it, so the rules are checked again.
@@ -41,54 +49,85 @@ pub fn read(path: &Path) -> Result<RunSpec, Mistakes> {
 pub fn parse(name: &str, text: &str) -> Result<RunSpec, Mistakes> {
     let source = Source::new(name, text);
     let tree = document::parse(&source).map_err(|mistake| Mistakes::from(*mistake))?;
-    let mistake = |steps: &[String], message: String, accepted: String| Mistake {
-        place: Place::new(&source, tree.find(steps)),
-        message,
-        accepted,
-    };
-    let invalid_config = |error: &dyn Display| {
-        let steps = ["target", "driver_config"].map(str::to_string);
-        Mistakes::from(mistake(&steps, format!("invalid plan: {error}"), UNEDITED.into()))
-    };
-    let mut plan = decode(text).map_err(|error| match error {
-        DecodeError::Yaml(error) => {
-            let mut mistake = document::does_not_parse(&source, &error, "plan");
-            mistake.accepted = UNEDITED.into();
-            Mistakes::from(mistake)
-        }
-        DecodeError::DriverConfig(error) => invalid_config(&error),
-    })?;
+    let mistake = |path: &str, message, accepted| at(&source, &tree, path, message, accepted);
+    let (mut plan, layout) = decode(&source, &tree)?;
     let (nodes, mut mistakes) = (plan.target.nodes.topology(), Vec::new());
     for view in plan.views() {
         let workload = &view.workload;
         let has_script = workload.script().is_some_and(|script| script.is_complete());
         if crate::workload::script::has_script(workload.data_type) != has_script {
-            return Err(invalid_config(&format!(
-                "`type: {}` requires a transaction and an invariant",
-                workload.data_type.name
-            )));
+            let name = workload.data_type.name;
+            let message =
+                format!("invalid plan: `type: {name}` requires a transaction and an invariant");
+            return Err(mistake("workload.data_type", message, UNEDITED.into()).into());
         }
         for it in rules::problems(workload, Unclear::default(), &Cluster::of_plan(&view)) {
-            let steps = path(&it.subject, &workload.phases);
-            mistakes.push(mistake(&steps, view.attributed(&it.message), it.accepted));
+            let path = layout.path(&it.subject, &workload.phases);
+            mistakes.push(mistake(&path, view.attributed(&it.message), it.accepted));
         }
     }
     if !mistakes.is_empty() {
         return Err(Mistakes::new(mistakes));
     }
+    // An edit may have put a plain partition after another fault.
+    plan.workload.phases.iter_mut().for_each(|phase| phase.change_faults(|_| {}));
     // A plan of splitbrain 0.1 may have nothing drawn.
     draw::draw(&mut plan.workload.phases, &nodes, plan.seed);
     match draw::misdrawn(&plan.workload.phases, &nodes) {
         None => Ok(plan),
-        Some((phase, count)) => {
-            let steps = ["workload", "phases", &phase.to_string(), "faults", "drawn"];
-            Err(Mistakes::from(mistake(
-                &steps.map(str::to_string),
-                "`drawn` does not match the faults of this phase".into(),
-                format!("use {count} distinct nodes of the cluster, or remove `drawn`"),
-            )))
+        Some((phase, fault, count)) => Err(Mistakes::from(mistake(
+            &layout.drawn(&plan.workload.phases, phase, fault),
+            "`drawn` does not match the faults of this phase".into(),
+            format!("use {count} distinct nodes of the cluster, or remove `drawn`"),
+        ))),
+    }
+}
+
+/// Reads the fields without validating them.
+fn decode(source: &Arc<Source>, tree: &Node) -> Result<(RunSpec, Layout), Mistakes> {
+    let error = |path, message, accepted: &str| at(source, tree, path, message, accepted.into());
+    let Some(entry) = tree.entry("format") else {
+        let plan = deserialize::<migrate::Plan>(source)?.migrate().map_err(|cause| {
+            error("target.driver_config", format!("invalid plan: {cause}"), UNEDITED)
+        })?;
+        return Ok((plan, Layout::Format1));
+    };
+    let format = if let Kind::Number(number) = &entry.value.kind { number.as_u64() } else { None };
+    let known = u64::from(RunSpec::FORMAT);
+    match format {
+        Some(format) if format == known => {
+            let mut plan: RunSpec = deserialize(source)?;
+            migrate::take_reserved(&mut plan.target.driver_config);
+            Ok((plan, Layout::Current))
+        }
+        Some(format) if format > known => {
+            let message = format!(
+                "the plan has format {format}, but this version of splitbrain reads only up to format {known}"
+            );
+            Err(error(
+                "format",
+                message,
+                "upgrade splitbrain to the version in the run's `run.json`",
+            )
+            .into())
+        }
+        _ => {
+            Err(error("format", format!("invalid plan: `format` must be {known}"), UNEDITED).into())
         }
     }
+}
+
+fn deserialize<T: DeserializeOwned>(source: &Arc<Source>) -> Result<T, Mistakes> {
+    serde_yaml::from_str(&source.text).map_err(|error| {
+        Mistake { accepted: UNEDITED.into(), ..document::does_not_parse(source, &error, "plan") }
+            .into()
+    })
+}
+
+/// An error at a `path` such as `workload.phases.1`.
+fn at(source: &Arc<Source>, tree: &Node, path: &str, message: String, accepted: String) -> Mistake {
+    let steps = Vec::from_iter(path.split('.').map(String::from));
+    Mistake { place: Place::new(source, tree.find(&steps)), message, accepted }
 }
 
 /// Call when the cluster has reported its roles. Repeats the random choices that do not fit them.
@@ -142,31 +181,59 @@ pub fn fit_to_shards(plan: &mut RunSpec) {
     }
 }
 
-/// Where a part of the workload stands in a `plan.yaml`.
-fn path(subject: &Subject, phases: &[PhaseSpec]) -> Vec<String> {
-    let steps = match subject {
-        Subject::Type => vec!["data_type".to_string()],
-        Subject::Operations => vec!["operations".to_string()],
-        Subject::Operation(function) => vec!["operations".to_string(), function.to_string()],
-        Subject::Keys | Subject::KeyChoice => vec!["keys".to_string()],
-        Subject::WritesPerKey => vec!["writes_per_key".to_string()],
-        Subject::Hold => vec!["hold".to_string()],
-        Subject::Clients | Subject::Routing => vec!["clients".to_string()],
-        Subject::Rate => vec!["rate".to_string()],
-        Subject::Timeout | Subject::LongTimeout | Subject::Retries => vec!["timeout".to_string()],
-        Subject::Network => return ["target", "driver_config"].map(str::to_string).to_vec(),
-        Subject::Phases => vec!["phases".to_string()],
-        Subject::Phase(number) => vec!["phases".to_string(), number.to_string()],
-        Subject::Fault(phase, number)
-        | Subject::Node(phase, number, _)
-        | Subject::Option(phase, number, _) => {
-            let (list, number) = fault_path(&phases[*phase], *number);
-            ["phases", &phase.to_string(), "faults", list, &number.to_string()]
-                .map(str::to_string)
-                .to_vec()
+/// Says where a part of the workload stands in a `plan.yaml`.
+#[derive(Clone, Copy)]
+enum Layout {
+    Format1,
+    Current,
+}
+
+impl Layout {
+    fn path(self, subject: &Subject, phases: &[PhaseSpec]) -> String {
+        let field = match (subject, self) {
+            (Subject::Type, _) => "data_type",
+            (Subject::Operations, _) => "operations",
+            (Subject::Operation(function), _) => &format!("operations.{function}"),
+            (Subject::KeyChoice, Layout::Current) => "load.key_choice",
+            (Subject::Keys | Subject::KeyChoice, _) => "keys",
+            (Subject::WritesPerKey, _) => "writes_per_key",
+            (Subject::Hold, _) => "hold",
+            (Subject::Routing, Layout::Current) => "load.routing",
+            (Subject::Clients | Subject::Routing, _) => "clients",
+            (Subject::Rate, _) => "rate",
+            (Subject::LongTimeout, Layout::Current) => "load.long_timeout",
+            (Subject::Retries, Layout::Current) => "load.retries",
+            (Subject::Timeout | Subject::LongTimeout | Subject::Retries, _) => "timeout",
+            (Subject::Network, Layout::Current) => "network",
+            (Subject::Network, Layout::Format1) => return "target.driver_config".into(),
+            (Subject::Phases, _) => "phases",
+            (Subject::Phase(number), _) => &format!("phases.{number}"),
+            (
+                Subject::Fault(phase, fault)
+                | Subject::Node(phase, fault, _)
+                | Subject::Option(phase, fault, _),
+                _,
+            ) => return self.fault(phases, *phase, *fault),
+            (Subject::Checks | Subject::Check(_), _) => "checks",
+            (Subject::Expectation(number), _) => &format!("expect.{number}"),
+        };
+        format!("workload.{field}")
+    }
+
+    fn fault(self, phases: &[PhaseSpec], phase: usize, fault: usize) -> String {
+        let (list, position) = match self {
+            Layout::Format1 => migrate::fault_path(&phases[phase], fault),
+            Layout::Current => ("faults", fault),
+        };
+        format!("workload.phases.{phase}.faults.{list}.{position}")
+    }
+
+    fn drawn(self, phases: &[PhaseSpec], phase: usize, fault: usize) -> String {
+        match self {
+            Layout::Format1 if is_plain_partition(&phases[phase].faults()[fault]) => {
+                format!("workload.phases.{phase}.faults.drawn")
+            }
+            _ => self.fault(phases, phase, fault) + ".drawn",
         }
-        Subject::Checks | Subject::Check(_) => vec!["checks".to_string()],
-        Subject::Expectation(number) => vec!["expect".to_string(), number.to_string()],
-    };
-    [vec!["workload".to_string()], steps].concat()
+    }
 }

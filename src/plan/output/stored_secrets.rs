@@ -9,8 +9,8 @@ use std::env;
 use std::ops::Range;
 use std::path::Path;
 
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use splitbrain_spec::{RunRequest, RunSpec};
 use splitbrain_support::secrets::{
@@ -18,7 +18,6 @@ use splitbrain_support::secrets::{
 };
 use splitbrain_support::text::variable_name;
 
-use crate::format::{from_tree, to_tree};
 use crate::load::{load_target_spec, load_with_command};
 use crate::registry::Registry;
 
@@ -109,6 +108,14 @@ pub fn restore(plan: &mut RunSpec, registry: &Registry) -> Result<(), String> {
             missing[0]
         )),
     }
+}
+
+fn to_tree(plan: &RunSpec) -> Json {
+    serde_json::to_value(plan).expect("all keys are strings")
+}
+
+fn from_tree(tree: &Json) -> Result<RunSpec, String> {
+    RunSpec::deserialize(tree).map_err(|error| format!("invalid plan: {error}"))
 }
 
 /// The plans that the user's files give today.

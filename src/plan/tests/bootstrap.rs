@@ -3,10 +3,9 @@
 use std::process::Command;
 
 use splitbrain_sandbox::data_paths::SHARED;
-use splitbrain_spec::{RunSpec, TargetSpec};
+use splitbrain_spec::TargetSpec;
 
 use super::{TARGET, WORKLOAD, good, load_texts, server, with};
-use crate::format::Plan;
 
 const START: &str = "exec store --data {data} --peers {members}";
 
@@ -95,7 +94,7 @@ fn hooks_are_filled_in_for_each_node_and_stored() {
     assert_eq!(hooks.after_start[node], "join 10.77.0.2 10.77.0.1");
     assert_eq!(hooks.leader[node].command, "role 10.77.0.2");
     assert_eq!(hooks.leader[node].contains.as_deref(), Some("n2 leads"));
-    assert_eq!(RunSpec::from(&Plan::from(&plan)).target.hooks, *hooks);
+    super::round_trip::assert_round_trip(&plan);
     assert_eq!(target(TARGET, &[]).hooks, Default::default());
 
     assert_rejected(&format!("{TARGET}setup: x {{ip}}\n"), "unknown placeholder `{ip}`");

@@ -14,7 +14,6 @@ use std::fs;
 use splitbrain_spec::{RunRequest, RunSpec, ServerSpec, TargetRef};
 
 use super::server;
-use crate::format::Plan;
 use crate::output::summary::printed;
 use crate::tests::built_ins::registry;
 use crate::{load_faults, load_spec, workload_yaml};
@@ -70,7 +69,7 @@ fn flags_override_the_workload_which_overrides_the_target() {
     let plan = plan_with(&target, fields, "./t.yaml --config hz=3").unwrap();
     assert!(node(&plan, 1).files["redis.conf"].ends_with("databases 1\ntimeout 2\nhz 3\n"));
     assert!(node(&plan, 3).files["redis.conf"].ends_with("databases 1\ntimeout 2\nhz 4\n"));
-    assert_eq!(RunSpec::from(&Plan::from(&plan)), plan);
+    super::round_trip::assert_round_trip(&plan);
 }
 
 #[test]

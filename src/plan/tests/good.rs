@@ -338,12 +338,22 @@ fn a_plan_that_is_written_is_read_back_equal() {
 fn a_plan_that_was_edited_is_checked_again() {
     let yaml = plan_file::to_yaml(&difficult()).expect("a plan is YAML");
     for (part, replacement, message) in [
+        ("format: 2\n", "format: 3\n", "the plan has format 3"),
+        ("format: 2\n", "format: two\n", "`format` must be 2"),
         ("  keys: 10\n", "  keys: 0\n", "`keys` must not be zero"),
         ("  keys: 10\n", "  keyz: 10\n", "invalid plan: unknown field"),
         ("timeout: 1s\n", "timeout: 1\n", "`1` has no unit"),
-        ("isolate-one", "ring", "`ring` is not possible with 3 nodes"),
+        (
+            "fault: partition\n        target:\n          links: isolate-one",
+            "fault: partition\n        target:\n          links: ring",
+            "`ring` is not possible with 3 nodes",
+        ),
         ("  name: w\n", "  name: w: x\n", "invalid YAML"),
-        ("      drawn:\n      - - n1\n", "      drawn:\n      - - n9\n", "`drawn` does not match"),
+        (
+            "        drawn:\n        - n1\n",
+            "        drawn:\n        - n9\n",
+            "`drawn` does not match",
+        ),
     ] {
         let edited = with(&yaml, part, replacement);
         let line = edited[..edited.find(replacement).expect("replaced")].matches('\n').count() + 1;

@@ -136,9 +136,11 @@ fn the_stored_plan_and_the_written_file_are_read_back() {
     let plan = good(&file(), TARGET, &["cart.read=serializable"], None);
     let stored = plan_file::to_yaml(&plan).unwrap();
     assert_eq!(plan_file::parse("plan.yaml", &stored).unwrap(), plan);
-    assert!(
-        plan_file::parse("plan.yaml", &with(&stored, "name: local", "name: ../local")).is_err()
-    );
+    let tree: serde_json::Value = serde_yaml::from_str(&stored).unwrap();
+    let listed = &tree["target"]["driver_config"]["$splitbrain"]["workloads"];
+    assert_eq!(*listed, serde_json::json!([{ "name": "cart" }, { "name": "local" }]));
+    let errors = plan_file::parse("plan.yaml", &stored.replace("name: local", "name: ../local"));
+    assert!(errors.unwrap_err().to_string().contains("invalid workload name"));
     let text = workload_yaml(&plan.workload, &"store".into(), &plan.shared_settings(), "");
     let text = with(&text, "target: store\n", "");
     let [read, written] = [good(&text, TARGET, &[], None), plan].map(|mut it| {

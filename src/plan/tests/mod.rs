@@ -24,6 +24,8 @@ mod parent_file;
 mod recipes;
 mod refused;
 mod roles;
+mod round_trip;
+mod schedule;
 mod sections;
 mod services;
 mod shell;

@@ -1,10 +1,9 @@
 //! The field `roles` of a target file.
 
-use splitbrain_spec::{RunSpec, TargetRef, TargetSource, TargetSpec};
+use splitbrain_spec::{TargetRef, TargetSource, TargetSpec};
 use splitbrain_targets::members::Roles;
 
 use super::{TARGET, good, load_texts, registry};
-use crate::format::Plan;
 use crate::{load_target_spec, plan_file};
 
 const WORKLOAD: &str =
@@ -60,7 +59,7 @@ fn a_node_outranks_its_service_and_the_plan_stores_both() {
     let plan = good(WORKLOAD, &target, &[], None);
     let (voter, idle) = (Some(Roles::VOTER), Some(Roles::new(false, false, false)));
     assert_eq!(stated(&plan.target), [None, None, voter, idle, voter]);
-    assert_eq!(RunSpec::from(&Plan::from(&plan)).target.nodes, plan.target.nodes);
+    super::round_trip::assert_round_trip(&plan);
 }
 
 #[test]

@@ -129,3 +129,42 @@ phases:
         assert_eq!(plan.workload.phases, expected);
     }
 }
+
+#[test]
+fn in_an_old_plan_the_name_implies_the_decisions() {
+    let mut plan: serde_json::Value = serde_yaml::from_str(ETCD[0]).unwrap();
+    // Whether the rate adapts, `durable` is advisory, and the leader rotates.
+    for (name, expected) in [
+        ("mine.yaml", (false, false, false)),
+        ("audit/mine", (false, false, false)),
+        ("register", (true, true, false)),
+        ("findings/etcd-locks", (false, true, false)),
+        ("audit/kill-all", (true, false, false)),
+        ("audit/kill-leader@every-node", (true, false, true)),
+    ] {
+        plan["request"]["workload"] = name.into();
+        let spec = plan_file::parse("plan.yaml", &plan.to_string()).unwrap();
+        let found =
+            (spec.adapts_rate(), spec.decisions.advisory_durable, spec.decisions.rotates_leader);
+        assert_eq!(found, expected, "{name}");
+    }
+}
+
+#[test]
+fn errors_in_an_edited_plan_of_format_1_point_at_their_line() {
+    let faults = include_str!("../../../tests/compat/runs/339dcce/plan.yaml");
+    let several = include_str!("../../../tests/compat/runs/cf0bbec-workloads/plan.yaml");
+    for (stored, part, edit, message, marked) in [
+        (ETCD[0], "  keys: ", "  keyz: ", "unknown field", "keyz"),
+        (ETCD[0], "isolate-one", "ring", "not possible with 3 nodes", "ring"),
+        (faults, "fault: pause", "fault: nap", "nap", "fault: nap"),
+        (faults, "      - - n1\n", "      - - n9\n", "`drawn` does not match", "drawn:"),
+        (several, "name: counters", "name: ../up", "invalid workload name", "driver_config:"),
+    ] {
+        let edited = stored.replacen(part, edit, 1);
+        let errors = plan_file::parse("plan.yaml", &edited).expect_err(message);
+        let error = errors.iter().next().unwrap();
+        assert!(error.message.contains(message), "{errors}");
+        assert!(error.place.line_text().contains(marked), "{errors}");
+    }
+}

@@ -5,7 +5,7 @@ use splitbrain_spec::built_in::{self, is_for_services};
 use splitbrain_spec::{RatePolicy, RunRequest, RunSpec};
 use splitbrain_targets::TARGETS;
 
-use crate::format::tests::assert_round_trip;
+use super::round_trip::assert_round_trip;
 use crate::tests::built_ins::with_registry;
 use crate::workload::adapt::mode::Mode;
 use crate::workload::read_built_in;

@@ -57,12 +57,13 @@ fn is_observable(fault: &FaultSpec, topology: &Topology) -> bool {
     !matches!(fault.shape(), Some(Partition::Minority | Partition::HalvesRandom)) || sides.len() > 1
 }
 
-/// The first phase for one of whose faults other nodes are drawn than it takes, with how many that are:
-/// somebody edited the plan.
-pub fn misdrawn(phases: &[PhaseSpec], topology: &Topology) -> Option<(usize, usize)> {
-    let wrong = |fault: &FaultSpec| wrong_count(fault, topology);
-    let mut phases = phases.iter().enumerate();
-    phases.find_map(|(number, phase)| Some((number, phase.faults().iter().find_map(wrong)?)))
+/// The first fault whose drawn nodes are invalid, as in an edited plan: its phase, its position there, and how many
+/// nodes it takes.
+pub fn misdrawn(phases: &[PhaseSpec], topology: &Topology) -> Option<(usize, usize, usize)> {
+    phases.iter().enumerate().find_map(|(number, phase)| {
+        let mut faults = phase.faults().iter().enumerate();
+        faults.find_map(|(position, fault)| Some((number, position, wrong_count(fault, topology)?)))
+    })
 }
 
 /// How many distinct candidates the fault takes, if it has drawn anything else.

@@ -10,11 +10,10 @@ use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
 use splitbrain_faults::Spelling;
 use splitbrain_spec::config::Applied;
-use splitbrain_spec::format::encode_types;
 use splitbrain_spec::workload::phase_yaml::written_phase;
 use splitbrain_spec::workload::script_yaml::transaction_lines;
 use splitbrain_spec::{
-    NodeSpec, PhaseSpec, RunSpec, Site, TargetSpec, WorkloadSpec, repeat_recorded,
+    NodeSpec, PhaseSpec, RunSpec, ServerSpec, Site, TargetSpec, WorkloadSpec, repeat_recorded,
 };
 use splitbrain_support::duration;
 use splitbrain_targets::members::Roles;
@@ -178,6 +177,7 @@ impl Inputs {
     fn add_spec(&mut self, spec: &RunSpec) {
         // The other fields hold the effects of the request and the decisions, and the scope has the seed.
         let RunSpec {
+            format: _,
             member: _,
             workload,
             target,
@@ -323,7 +323,7 @@ impl Inputs {
             "second-ip": second_ip.then_some(true),
             "clients": clients,
             "operations": operations,
-            "types": Some(encode_types(types)).filter(|it| !it.is_empty()),
+            "types": Some(types).filter(|it| !it.0.is_empty()),
             "in-turn": in_turn.then_some(true),
             "setup": hooks.setup,
             "after-start": Some(&hooks.after_start).filter(|it| !it.is_empty()),
@@ -356,7 +356,9 @@ impl Inputs {
             known_roles.extend(roles.filter(|it| *it != Roles::ALL).map(|roles| (name, roles)));
             let container = portable(target, site.container());
             let site = match site {
-                Site::Sandbox(server) => portable(target, server),
+                Site::Sandbox(server) => {
+                    portable(target, ServerSpec { container: None, ..server.clone() })
+                }
                 // Process IDs change with every restart.
                 Site::Docker { container, .. } => json!({ "access": container }),
                 Site::Local { .. } => json!({ "access": "local" }),

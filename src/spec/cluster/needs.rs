@@ -2,18 +2,22 @@
 
 use std::fmt;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, de};
+use splitbrain_faults::format::is_default;
 
 use super::versions::{ReleaseSource, Version};
 
 /// A program, file or folder that a recipe uses.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Need {
     /// A name on PATH, or a path; `{tools}` at its beginning is left for the run.
     pub program: String,
     /// Another one that the recipe uses in its place, where it is there.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub or: Option<String>,
     /// Whether only `member` and `admin` faults use it.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub only_for_members: bool,
     pub from: Origin,
 }
@@ -25,7 +29,8 @@ impl Need {
 }
 
 /// The source from which a program is installed.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Origin {
     /// A Debian package.
     Debian(String),
@@ -92,12 +97,33 @@ pub struct CondaPackage {
 }
 
 /// One package, without its dependencies, in a directory of its own.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct PypiPackage {
+    #[serde(deserialize_with = "word")]
     pub package: String,
+    #[serde(deserialize_with = "word")]
     pub version: String,
     /// Of the wheel or source archive: `sha256:` and 64 digits.
+    #[serde(deserialize_with = "sha256")]
     pub checksum: String,
+}
+
+/// A plan may have been edited, and pip would read other text as an option.
+fn word<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    match String::deserialize(deserializer)? {
+        text if PypiPackage::is_word(&text) => Ok(text),
+        text => Err(de::Error::custom(format!("`{text}` is no name or version of a PyPI package"))),
+    }
+}
+
+fn sha256<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
+    match String::deserialize(deserializer)? {
+        text if text.strip_prefix("sha256:").is_some_and(PypiPackage::is_word) => Ok(text),
+        text => {
+            Err(de::Error::custom(format!("`{text}` is no checksum of the form `sha256:DIGITS`")))
+        }
+    }
 }
 
 impl PypiPackage {

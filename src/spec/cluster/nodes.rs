@@ -3,21 +3,27 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
+use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
 use splitbrain_faults::Network;
+use splitbrain_faults::format::is_default;
 use splitbrain_targets::loopback;
 use splitbrain_targets::members::Roles;
 
 use crate::{Daemon, NodeRole, Service, Site, Topology};
 
 /// One node, with everything that can differ between the nodes of a cluster.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct NodeSpec {
     pub name: Name,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub role: NodeRole,
     /// As the target file states them, or else as the cluster reported them. `None`: the
     /// [default](Topology::roles).
+    #[serde(default, skip_serializing_if = "is_default")]
     pub roles: Option<Roles>,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub service: Option<Service>,
     /// May be the [alias](loopback) of `::1`.
     pub ip: Ipv4Addr,
@@ -25,8 +31,10 @@ pub struct NodeSpec {
     pub port: Option<u16>,
     pub site: Site,
     /// The ports of further local processes that belong to it, as the target file states them.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub beside: Vec<u16>,
     /// The supervisors and managers that the survey found for its server.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub daemons: Vec<Daemon>,
 }
 
@@ -69,8 +77,15 @@ impl NodeSpec {
 
 /// The nodes of a cluster in the order of their [roles](NodeRole). It is not a slice, so that each caller
 /// chooses between [`all`](Nodes::all) and [`database`](Nodes::database).
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(from = "Vec<NodeSpec>")]
 pub struct Nodes(Vec<NodeSpec>);
+
+impl From<Vec<NodeSpec>> for Nodes {
+    fn from(nodes: Vec<NodeSpec>) -> Nodes {
+        Nodes::new(nodes)
+    }
+}
 
 impl Nodes {
     pub fn new(mut nodes: Vec<NodeSpec>) -> Nodes {

@@ -3,11 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
+use splitbrain_faults::format::is_default;
 
 use crate::{ApiServerSite, ContainerSpec, PodSite, ServerSpec};
 
 /// Where a node's server is.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[allow(clippy::large_enum_variant, reason = "a run has few nodes")]
 pub enum Site {
     /// The run starts it, in a network namespace of its own.
@@ -24,6 +26,7 @@ pub enum Site {
         container: String,
         process: u32,
         /// The socket of its engine. `None`: the default.
+        #[serde(default, skip_serializing_if = "is_default")]
         socket: Option<PathBuf>,
     },
     /// On a host of its own.

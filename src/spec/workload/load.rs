@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use splitbrain_faults::format::is_default;
 
 use super::expect::{self, Quantity};
 use crate::{PhaseSpec, RunSpec, WorkloadSpec};
@@ -15,14 +16,19 @@ pub const RATE_MARK: &str = "rate";
 pub const PACE_MARK: &str = "pace";
 
 /// The default is a fixed rate, and sticky clients.
-#[derive(Debug, Clone, Default, PartialEq)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Load {
     pub policy: RatePolicy,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub routing: Routing,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub key_choice: KeyChoice,
     /// Replaces the timeout of some requests, so that they see a response that comes after the heal.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub long_timeout: Option<Duration>,
     /// How often a client repeats an indeterminate write, with the same request ID.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub retries: u32,
 }
 

@@ -5,13 +5,18 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use serde::{Deserialize, Deserializer, Serialize, de};
 use splitbrain_checkers::history::Function;
+use splitbrain_faults::format::is_default;
+use splitbrain_support::duration;
 
 use crate::{Decisions, NativeTypes, Replication, RunSpec, TargetSpec, Traits, WorkloadSpec};
 
 /// An entry of `workloads`.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct Member {
+    #[serde(deserialize_with = "Member::deserialize_name")]
     pub name: String,
     /// `NAME=VALUE` of the settings that apply only to its clients.
     pub set: Vec<String>,
@@ -22,14 +27,20 @@ pub struct Member {
 }
 
 /// The fields of a [`TargetSpec`] that a setting can change without changing the servers.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct ClientProfile {
     pub settings: BTreeMap<String, String>,
     pub operations: Vec<Function>,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub types: NativeTypes,
+    #[serde(with = "duration")]
     pub failover_allowance: Duration,
+    #[serde(with = "duration")]
     pub warm_up: Duration,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub replication: Replication,
+    #[serde(default, skip_serializing_if = "is_default")]
     pub traits: Traits,
 }
 
@@ -44,6 +55,16 @@ impl Member {
         name.len() <= Member::LONGEST_NAME
             && name.starts_with(|it: char| it.is_ascii_lowercase())
             && name.chars().all(|it| matches!(it, 'a'..='z' | '0'..='9' | '-'))
+    }
+
+    /// A plan may come from anywhere, and the name becomes part of a path.
+    pub fn deserialize_name<'de, D: Deserializer<'de>>(
+        deserializer: D,
+    ) -> Result<String, D::Error> {
+        match String::deserialize(deserializer)? {
+            name if Member::is_valid_name(&name) => Ok(name),
+            name => Err(de::Error::custom(format!("invalid workload name `{name}`"))),
+        }
     }
 
     /// The message, with the name of the workload that it is about.

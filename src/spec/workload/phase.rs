@@ -2,30 +2,46 @@
 
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
+use splitbrain_faults::format::is_default;
 use splitbrain_faults::{FaultSpec, Timing};
+use splitbrain_support::duration;
 
 use crate::Partition;
 
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum PhaseSpec {
     /// Clients run without faults.
-    Healthy { length: Duration, rate: Option<f64> },
+    Healthy {
+        #[serde(with = "duration")]
+        length: Duration,
+        #[serde(default, skip_serializing_if = "is_default")]
+        rate: Option<f64>,
+    },
     /// Clients run under these faults. All are healed when the phase ends.
     Faults {
         /// [Plain partitions](is_plain_partition) come first, as [`PhaseSpec::set_faults`] orders them.
         /// The order of random draws depends on this.
         faults: Vec<FaultSpec>,
         /// The minimum. The phase is extended until enough operations can be judged.
+        #[serde(with = "duration")]
         length: Duration,
         /// The limit of that extension. There is none unless it exceeds `length`.
+        #[serde(with = "duration")]
         most: Duration,
+        #[serde(default, skip_serializing_if = "is_default")]
         rate: Option<f64>,
         /// Whether a `random` phase drew it.
+        #[serde(default, skip_serializing_if = "is_default")]
         is_random: bool,
     },
     /// No writes: every key is read on every node until all agree or the limit is reached.
-    Settle { limit: Duration },
+    Settle {
+        #[serde(with = "duration")]
+        limit: Duration,
+    },
 }
 
 impl PhaseSpec {

@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use splitbrain_drivers::kube_secret;
-use splitbrain_spec::format::decode_types;
 use splitbrain_support::document::{Kind, Node};
+use splitbrain_workload::stored_types::decode_types;
 
 use super::{Recipe, When, built_in, section};
 use crate::cluster::layer::Layer;

@@ -3,7 +3,6 @@
 use splitbrain_spec::RunSpec;
 
 use super::{node, plan, plan_with, text};
-use crate::format::Plan;
 use crate::tests::built_ins::registry;
 use crate::{load_faults, workload_yaml};
 
@@ -131,7 +130,7 @@ fn statements_keep_their_text_and_section_in_every_copy() {
             );
         }
         assert!(!format!("{first:?}").contains("hunter2"), "{file}");
-        assert_eq!(RunSpec::from(&Plan::from(&first)), first);
+        crate::tests::round_trip::assert_round_trip(&first);
 
         let written = workload_yaml(&first.workload, &first.request.target, &[], "");
         assert_eq!(node(&plan(&written, line), 1), server, "{written}");

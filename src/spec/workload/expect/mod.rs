@@ -25,12 +25,14 @@ pub use amount::{Amount, Unit};
 pub use figures::{FIGURES, Figure, Needs, Quantity, Takes, may_conflict};
 pub use group::{Group, INITIAL};
 pub use limit::{Comparison, Limit, Part, SIGNS, Side};
+use serde::{Deserialize, Serialize};
 use splitbrain_checkers::verdict::Kind;
 pub use stopped::StoppedNodes;
 pub use window::LatencyWindow;
 
 /// One thing that is expected.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
 pub enum Expectation {
     /// One of the verdicts that would be right.
     Verdict(Kind),
@@ -68,6 +70,20 @@ impl fmt::Display for Expectation {
             Expectation::Verdict(kind) => kind.fmt(f),
             Expectation::Limit(limit) => limit.fmt(f),
         }
+    }
+}
+
+impl TryFrom<String> for Expectation {
+    type Error = NotExpected;
+
+    fn try_from(text: String) -> Result<Expectation, NotExpected> {
+        text.parse()
+    }
+}
+
+impl From<Expectation> for String {
+    fn from(expectation: Expectation) -> String {
+        expectation.to_string()
     }
 }
 
