@@ -2,7 +2,7 @@
 //!
 //! It counts lines instead of bytes, because a bundle replaces secrets in them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, BufRead, BufReader};
 use std::path::{Path, PathBuf};
@@ -35,12 +35,12 @@ type Counts = BTreeMap<PathBuf, usize>;
 impl RunFolder {
     /// Stores the number of lines in each record. Call it when the run has ended.
     pub fn count_lines(&self, plan: &RunSpec) -> io::Result<()> {
+        let files = |view: &RunSpec| COUNTED.map(|name| self.view(view).file(name));
         let mut counts = Counts::new();
-        for view in plan.views() {
-            for path in COUNTED.map(|name| self.view(&view).file(name)) {
-                let name = path.strip_prefix(&self.path).unwrap_or(&path);
-                counts.insert(name.into(), lines_in(&path)?);
-            }
+        // The workloads of a run share most files.
+        for path in BTreeSet::from_iter(plan.views().iter().flat_map(files)) {
+            let name = path.strip_prefix(&self.path).unwrap_or(&path);
+            counts.insert(name.into(), lines_in(&path)?);
         }
         counts.retain(|_, lines| *lines > 0);
         self.write_json(LINE_COUNTS, &counts)

@@ -63,11 +63,15 @@ pub struct Surroundings {
     pub timeout: Duration,
 }
 
+/// The connect timeout: 80% of the operation timeout, so that an operation that was never sent is
+/// recorded as failed rather than indeterminate.
+pub fn connect_limit(timeout: Duration) -> Duration {
+    timeout * 4 / 5
+}
+
 impl Surroundings {
-    /// The connect timeout: 80% of the operation timeout, so that an operation that was never sent is
-    /// recorded as failed rather than indeterminate.
     pub fn connect_limit(&self) -> Duration {
-        self.timeout * 4 / 5
+        connect_limit(self.timeout)
     }
 
     /// The connect deadline of an operation that starts now.

@@ -15,7 +15,7 @@ use async_trait::async_trait;
 use splitbrain_checkers::history::{Function, Name, Value};
 
 pub(crate) use crate::cluster::RUN_SETTING;
-pub use crate::cluster::{Barrier, Cluster, Node, Surroundings};
+pub use crate::cluster::{Barrier, Cluster, Node, Surroundings, connect_limit};
 use crate::hazards::Hazard;
 use crate::members::Member;
 use crate::options::ServerOptions;
@@ -36,6 +36,17 @@ pub const INVALID_TARGET: &str = "invalid target: ";
 
 /// Prefix of the error of a command or function that succeeded, but whose result has the wrong shape.
 pub const UNREADABLE: &str = "unreadable output";
+
+/// The error for a result with the wrong shape. Histories store it, and [`unreadable_output`] reads it back.
+pub fn unreadable(output: &str, expected: &str) -> String {
+    format!("{UNREADABLE} `{output}`; expected {expected}")
+}
+
+/// The result in an [`unreadable`] error.
+pub fn unreadable_output(error: &str) -> Option<&str> {
+    let quoted = error.strip_prefix(UNREADABLE)?.strip_prefix(" `")?;
+    Some(quoted.rsplit_once("`; expected")?.0)
+}
 
 /// A setting for the external and redis drivers, which is present if the target has `primary: false`.
 pub const NO_PRIMARY: &str = "splitbrain.no-primary";

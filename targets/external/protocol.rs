@@ -10,7 +10,7 @@ use splitbrain_checkers::history::{Function, Value};
 use splitbrain_checkers::invariants::INVARIANT;
 
 use super::watch;
-use crate::driver::{Cluster, Node, RUN_SETTING, Reply, UNREADABLE};
+use crate::driver::{Cluster, Node, RUN_SETTING, Reply, unreadable};
 use crate::login;
 use crate::text::{json_value, text_value};
 use crate::types::{self, Operation};
@@ -260,7 +260,7 @@ impl Answer {
                     _ => accepted(asked.answer()),
                 };
                 let value = if value.len() > 100 { "…" } else { &value };
-                Reply::Info(format!("{UNREADABLE} `{value}`; expected {expected}"))
+                Reply::Info(unreadable(value, expected))
             }
             reply => reply,
         }

@@ -80,6 +80,9 @@ fn an_unrelated_server_is_named_and_never_stands_in_for_a_node() {
     assert!(!doctor("127.0.0.1:6379,127.0.0.1:6380").contains("separate clusters"));
     let checks = doctor("127.0.0.1:6379,127.0.0.1:6380,127.0.0.1:6390");
     assert!(checks.contains("separate clusters (n1 n2 | n3)"), "{checks}");
+    let nodes = "127.0.0.1:6379,127.0.0.1:6380,127.0.0.1:6390";
+    let run = shell.run(&light(&["healthy: 1s"]), &format!("{flags} {nodes}"));
+    assert!(run.exit == 254 && run.stderr.contains("nodes of one cluster"), "{}", run.story());
 
     shell.write(
         "seed.yaml",

@@ -135,15 +135,15 @@ fn report_run(directory: &Path, criteria: &Criteria, arguments: &ReportArgs) -> 
         Ok(folder) => folder,
         Err(error) => return refuse(format!("{}: {error}", directory.display())),
     };
-    if let Err(error) = folder.verify_lines() {
-        return unjudged(folder.path(), &error.into());
-    }
     let mut plan = match folder.spec() {
         Ok(plan) => plan,
         Err(error) => return refuse(format!("{}: {error}", folder.path().display())),
     };
     if !folder.has_history() {
-        return refuse(format!("{}: nothing was recorded", folder.path().display()));
+        return match folder.verify_lines() {
+            Ok(()) => refuse(format!("{}: nothing was recorded", folder.path().display())),
+            Err(error) => unjudged(folder.path(), &error.into()),
+        };
     }
     if let Err(exit) = criteria.apply(&mut plan) {
         return exit;

@@ -152,7 +152,8 @@ pub(crate) fn fit_to_cluster(plan: &mut RunSpec, runtime: &Runtime) -> Result<()
     plan_file::fit_to_roles(plan)
 }
 
-/// Prints what the survey has found, and rejects partitions that could block nothing and faults that would do damage.
+/// Prints what the survey has found, and rejects separate clusters, partitions that could block nothing and faults
+/// that would do damage.
 fn review(plan: &RunSpec, faults: Faults) -> Result<(), Exit> {
     let cautions = plan.cautions().map(|it| it.sentence());
     for warning in plan.survey_warnings().into_iter().chain(cautions) {
@@ -160,6 +161,12 @@ fn review(plan: &RunSpec, faults: Faults) -> Result<(), Exit> {
     }
     if plan.has_only_open_links() {
         return Err(refuse("no link between these nodes can be blocked. Nothing was written"));
+    }
+    if plan.mixes_clusters() && !plan.request.overrides.consent.force {
+        return Err(refuse(
+            "nothing was written, because a check would mistake separate clusters for diverged replicas\n\
+             help: list the nodes of one cluster, restore their replication, or add `--force`",
+        ));
     }
     managers::require_voters(plan, faults)?;
     if managers::ends_early(plan, faults) { Ok(()) } else { damage::reject(plan, faults) }

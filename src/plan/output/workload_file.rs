@@ -86,14 +86,15 @@ pub fn workload_yaml(
     text + &schedule + &options
 }
 
-/// A listed `available` requires a CAP verdict, so it is written only where the phases allow one.
+/// A listed `available` requires a CAP verdict, so it is written only where the phases allow one. The default checks
+/// are left out, because a listed `convergent` requires replica reads.
 fn check_field(workload: &WorkloadSpec) -> String {
     let mut checks = workload.supported_checks();
     let isolates_leader =
         workload.faults().any(|it| it.shape() == Some(&Partition::IsolatePrimary));
     let is_required =
         workload.wants_cap_verdict() && (isolates_leader || verdicts(&workload.expect).count() > 0);
-    if !is_required && checks.contains(&Check::Available) {
+    if !is_required {
         if checks == usual(workload, workload.has_reads()) {
             return String::new();
         }

@@ -23,32 +23,39 @@ pub fn ensure_roles(draft: &mut Draft, topology: &Topology) -> Result<(), Proble
     let Some((kind, roles)) = requirement(draft) else { return Ok(()) };
     // A built-in workload does not insist on a verdict that the user has not asked for.
     let is_optional = kind.is_none() && draft.adapts();
+    let mut spared = Vec::new();
     for &role in roles {
         let phases = &mut draft.workload.phases;
-        if !is_spared(phases, role, topology) || !is_optional && aim(phases, role, topology) {
-            continue;
+        if is_spared(phases, role, topology) && (is_optional || !aim(phases, role, topology)) {
+            spared.push(match role {
+                Role::Leader => ("the leader", "leader"),
+                Role::Follower => ("a follower", "follower"),
+            });
         }
-        if is_optional {
-            draft.places.remove(&Subject::Check(Check::Available));
-            return Ok(());
-        }
-        let claim = kind.map_or("a CAP verdict".into(), |it| format!("the verdict `{it}`"));
-        let (noun, word) = match role {
-            Role::Leader => ("the leader", "leader"),
-            Role::Follower => ("a follower", "follower"),
-        };
-        return Err(Problem {
-            subject: Subject::Phases,
-            message: format!(
-                "{claim} needs a partition that isolates {noun}, and no phase ensures that"
-            ),
-            accepted: format!(
-                "add the phases `{{ partition: {{ isolate: {word} }}, for: 12s }}` and `healthy: 4s` before any \
-                 other kind of fault, or `--failover=false` if nothing replaces a leader"
-            ),
-        });
     }
-    Ok(())
+    if spared.is_empty() {
+        return Ok(());
+    }
+    if is_optional {
+        draft.places.remove(&Subject::Check(Check::Available));
+        return Ok(());
+    }
+    let claim = kind.map_or("a CAP verdict".into(), |it| format!("the verdict `{it}`"));
+    let (nouns, words): (Vec<_>, Vec<_>) = spared.into_iter().unzip();
+    let nouns = nouns.join(" and one that isolates ");
+    let phases = Vec::from_iter(words.iter().map(|word| {
+        format!("`{{ partition: {{ isolate: {word} }}, for: 12s }}` and `healthy: 4s`")
+    }));
+    Err(Problem {
+        subject: Subject::Phases,
+        message: format!(
+            "{claim} needs a partition that isolates {nouns}, and no phase ensures that"
+        ),
+        accepted: format!(
+            "add the phases {} before any other kind of fault, or `--failover=false` if nothing replaces a leader",
+            phases.join(", then ")
+        ),
+    })
 }
 
 /// The expected verdict that needs the fewest roles, and those roles. `None` if the run can pass without any.

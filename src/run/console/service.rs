@@ -336,14 +336,15 @@ impl<'a> Service<'a> {
     /// During `up`, the user may load data and change settings. A server that cannot be asked keeps its hazards.
     async fn survey_hazards(&self) {
         let (target, consent) = (&self.plan.target, self.plan.request.overrides.consent);
-        let may_be_asked = self.active().is_empty() && !consent.allow_damage;
-        if !(target.is_attached() && self.console.is_interactive() && may_be_asked) {
+        if !target.is_attached() || !self.console.is_interactive() || consent.allow_damage {
             return;
         }
+        // A fault can hide a hazard, as when it disconnects a standby.
+        let has_faults = !self.active().is_empty();
         let mut found = attach::discovery::hazards(target).await;
         let silent = Vec::from_iter(found.extract_if(.., |it| it.is_unreachable).map(|it| it.node));
         let known = &mut self.surveyed.borrow_mut().target.survey.hazards;
-        known.retain(|it| silent.contains(&it.node));
+        known.retain(|it| (has_faults || silent.contains(&it.node)) && !found.contains(it));
         known.append(&mut found);
     }
 

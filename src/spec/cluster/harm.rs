@@ -50,11 +50,15 @@ impl RunSpec {
             return Vec::new();
         }
         // A run that needs the driver ends before its first fault if that cannot connect, and says why.
-        let needs_driver = self.target.clients == Clients::Outside
-            && self.workload.each().iter().any(|it| it.clients > 0 && it.shell.is_none());
+        let needs_driver = self.target.clients == Clients::Outside && self.uses_driver();
         let mut harms = harms(&self.target, phases, foresight);
         harms.retain(|it| !(it.hazard.is_unreachable && needs_driver));
         harms
+    }
+
+    /// Whether some workload has clients that are not the user's.
+    pub(crate) fn uses_driver(&self) -> bool {
+        self.workload.each().iter().any(|it| it.clients > 0 && it.shell.is_none())
     }
 }
 

@@ -243,6 +243,11 @@ impl RunSpec {
         Some(format!("{reason}. {}", self.members_remedy()))
     }
 
+    /// Whether the driver's clients would treat separate clusters as one. The user's own client may shard over them.
+    pub fn mixes_clusters(&self) -> bool {
+        self.uses_driver() && !self.target.survey.clusters.is_empty()
+    }
+
     /// What else the survey found, as sentences.
     pub fn survey_warnings(&self) -> Vec<String> {
         let survey = &self.target.survey;

@@ -13,6 +13,19 @@ const LOSSY_MODELS: [Check; 2] = [Check::Model("cache"), Check::Model("at-most-o
 const COMPLETE_MODELS: [&str; 6] =
     ["set-full", "eventual-counter", "total-queue", "at-least-once", "log", "text"];
 
+impl Limit {
+    /// Whether a value above zero can meet it.
+    pub fn allows_some(&self) -> bool {
+        let is_met = match self.figure.quantity {
+            Quantity::Lost | Quantity::MadeUp | Quantity::VersionsBehind => {
+                self.allows(Amount::count(1))
+            }
+            _ => self.bound > Amount::ZERO,
+        };
+        is_met || !self.allows(Amount::ZERO)
+    }
+}
+
 impl WorkloadSpec {
     /// Whether `check` has `durable` or `convergent`.
     pub fn lists_durability(&self) -> bool {
@@ -75,13 +88,7 @@ impl WorkloadSpec {
 
     /// The first limit on one of these metrics that a value above zero can meet.
     fn nonzero_limit(&self, is_wanted: fn(Quantity) -> bool) -> Option<&Limit> {
-        let allows_some = |limit: &Limit| match limit.figure.quantity {
-            Quantity::Lost | Quantity::VersionsBehind => limit.allows(Amount::count(1)),
-            _ => limit.bound > Amount::ZERO,
-        };
-        expect::limits(&self.expect).find(|it| {
-            is_wanted(it.figure.quantity) && (allows_some(it) || !it.allows(Amount::ZERO))
-        })
+        expect::limits(&self.expect).find(|it| is_wanted(it.figure.quantity) && it.allows_some())
     }
 
     /// The checked model under which two writes of a register may take effect against their real-time order.
@@ -98,9 +105,12 @@ impl WorkloadSpec {
 
     /// Whether a register's write may lose to another write.
     pub fn allows_conflicts(&self) -> bool {
-        self.weak_verdict().is_some()
-            || self.staleness_limit().is_some()
-            || self.weak_model().is_some()
+        self.weak_verdict().is_some() || self.has_weak_reads()
+    }
+
+    /// Whether a limit or a model lets reads return outdated values.
+    pub fn has_weak_reads(&self) -> bool {
+        self.staleness_limit().is_some() || self.weak_model().is_some()
     }
 
     /// Whether the run can pass although it violates `linearizable`.

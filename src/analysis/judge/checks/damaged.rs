@@ -8,8 +8,8 @@ use splitbrain_checkers::history::{History, Operation, Outcome};
 use splitbrain_checkers::invariants::INVARIANT;
 use splitbrain_spec::RunSpec;
 use splitbrain_support::text;
-use splitbrain_workload::types::shell::UNREADABLE;
 use splitbrain_workload::types::shell::output::has_error;
+use splitbrain_workload::types::shell::unreadable_output;
 
 use crate::measure::invented::Invented;
 
@@ -52,8 +52,7 @@ fn in_history(history: &History) -> Option<Invented> {
 /// An error message or an empty result shows a client that has ignored a failure, and says nothing about the data.
 fn damaged_value(operation: &Operation) -> Option<&str> {
     // An error that names a timeout, a connection or a role starts with its tag instead.
-    let quoted = operation.error.as_deref()?.strip_prefix(UNREADABLE)?.strip_prefix(" `")?;
-    let (value, _) = quoted.rsplit_once("`; expected")?;
+    let value = unreadable_output(operation.error.as_deref()?)?;
     let is_empty = ["", "null"].contains(&value);
     let is_error = has_error(value) || value.to_lowercase().contains("error");
     (operation.f.as_str() != INVARIANT && !is_empty && !is_error).then_some(value)
@@ -63,6 +62,7 @@ fn damaged_value(operation: &Operation) -> Option<&str> {
 mod tests {
     use splitbrain_checkers::notation;
     use splitbrain_drivers::errors::tagged;
+    use splitbrain_workload::types::shell::unreadable;
 
     use super::*;
 
@@ -80,7 +80,7 @@ mod tests {
             ("Could not connect to Redis", false),
         ] {
             let mut read = notation::history("0 read@k -> 1 0..1").operations.remove(0);
-            let error = format!("{UNREADABLE} `{output}`; expected integers");
+            let error = unreadable(output, "integers");
             read.error = Some(tagged(&error).into());
             assert_eq!(damaged_value(&read), is_damaged.then_some(output));
         }

@@ -12,7 +12,7 @@ use splitbrain_checkers::history::{Name, Operation, Time};
 use splitbrain_checkers::response::Response;
 use splitbrain_spec::workload::expect::{Figure, LatencyWindow, StoppedNodes};
 use splitbrain_support::text;
-use splitbrain_targets::driver::Surroundings;
+use splitbrain_targets::driver::connect_limit;
 
 use super::delays::Delays;
 use super::measure::{Answer, Measured, worst};
@@ -128,9 +128,7 @@ impl Sample {
         // A driver or server may time out before the client does, and a driver gives up connecting earlier.
         let gave_up = match operation.response() {
             Response::Timeout => true,
-            Response::Unavailable => {
-                waited >= Surroundings { timeout, ..Surroundings::default() }.connect_limit()
-            }
+            Response::Unavailable => waited >= connect_limit(timeout),
             _ => waited >= timeout,
         };
         let timed_out = !is_decided(operation) && gave_up;

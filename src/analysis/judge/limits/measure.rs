@@ -68,6 +68,12 @@ pub fn measure(figure: &Figure, run: &RunData, part: &Part) -> Answer {
     )
 }
 
+/// Computes the metric of a limit, with all its options.
+pub fn measure_limit(limit: &Limit, run: &RunData) -> Answer {
+    let scope = Scope::new(run, &limit.part, limit.figure, limit.stopped);
+    measure_in(limit.figure, run, &scope, limit.window(), &Delays::default())
+}
+
 /// As [`measure`], with the window of a latency, and without what the `delays` may have caused.
 pub(super) fn measure_in(
     figure: &Figure,

@@ -21,7 +21,7 @@ use std::cmp::Ordering::{self, Equal, Greater, Less};
 
 use delays::Delays;
 pub use loss::Loss;
-pub use measure::{Measured, measure};
+pub use measure::{Measured, measure, measure_limit};
 use measure::{bounds, doubt, measure_in};
 pub(crate) use memory::NodeMemory;
 use scope::Scope;

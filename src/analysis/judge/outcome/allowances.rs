@@ -8,6 +8,7 @@ use splitbrain_spec::{Assumed, Check, WEAK_VERDICTS};
 use super::{Reason, Source};
 use crate::judge::checks::convergent::undecided_loss;
 use crate::judge::checks::{CheckResult, Role, durable};
+use crate::judge::limits::Held;
 use crate::run_data::{Purpose, RunData};
 
 const INFORMATIONAL: &str = "informational";
@@ -74,7 +75,7 @@ impl<'d> Allowances<'d> {
     fn of_model(&self, result: &CheckResult) -> Option<String> {
         let (workload, found) = (&self.data.plan.workload, &self.data.durability);
         let model = result.def.request?;
-        let limit = workload.staleness_limit().map(|it| allowed_by(&it.to_string()));
+        let limit = workload.staleness_limit().map(|it| self.allowed_by(&it.to_string()));
         let of_reads = self.weak.clone().or(limit).filter(|_| model.needs_coordination());
         let shows_loss = found.lost + found.undone_removes.len() > 0
             && workload.lossy_model().is_none()
@@ -91,14 +92,19 @@ impl<'d> Allowances<'d> {
             true => workload.loss_allowance(),
             false => workload.unlimited_loss_allowance(),
         };
-        name.map(|name| allowed_by(&name))
+        name.map(|name| self.allowed_by(&name))
+    }
+
+    /// A limit that does not hold is a reason of its own, and allows nothing.
+    fn allowed_by(&self, name: &str) -> String {
+        match self.data.limits.iter().any(|it| it.limit == name && it.result != Held::Valid) {
+            true => format!("replaced by {name}"),
+            false => format!("allowed by {name}"),
+        }
     }
 
     pub fn of_loss(&self) -> Option<String> {
-        let workload = &self.data.plan.workload;
-        let allows_conflicts = self.weak.is_some()
-            || workload.staleness_limit().is_some()
-            || workload.weak_model().is_some();
+        let allows_conflicts = self.weak.is_some() || self.data.plan.workload.has_weak_reads();
         let are_conflicts = allows_conflicts && self.data.durability.has_only_conflicts();
         are_conflicts.then(|| CONFLICTS.into()).or_else(|| self.named_loss())
     }
@@ -167,8 +173,4 @@ impl<'d> Allowances<'d> {
         let doubt = result.cause().doubt(why);
         Reason::unknown(Source::Check, &result.check, doubt, Some(&self.data.plan))
     }
-}
-
-fn allowed_by(name: &str) -> String {
-    format!("allowed by {name}")
 }

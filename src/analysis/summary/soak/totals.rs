@@ -29,7 +29,7 @@ impl Tally {
         if !limit.is_upper() || !SUMMED.contains(&limit.figure.quantity) {
             return None;
         }
-        let count = limits::measure(limit.figure, data, &limit.part).ok()?.amount.as_f64() as u64;
+        let count = limits::measure_limit(limit, data).ok()?.amount.as_f64() as u64;
         let allowed = limit.bound.as_f64() as u64 - u64::from(!limit.allows(limit.bound));
         Some(Tally { count, allowed })
     }

@@ -107,7 +107,7 @@ pub(super) fn check(
     let arguments = &plan::apply(file, arguments.clone());
     // The page, the shrinker, damaged values and the inference of initial values need the operations.
     let can_pack = arguments.html.is_none()
-        && !arguments.may_have_damaged_values
+        && !arguments.run.as_ref().is_some_and(|it| it.may_have_damaged_values())
         && arguments.shrink.is_none()
         && arguments.initial != Beginning::Unknown;
     let checked = alternatives::settle(arguments, checker, &|request, needs_operations| {

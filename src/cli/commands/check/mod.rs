@@ -17,6 +17,7 @@ mod tests;
 
 use std::ops::Deref;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use compact::Checked;
@@ -24,7 +25,6 @@ pub(crate) use program::ModelProgram;
 use splitbrain_analysis::input::history::{
     Beginning, ReadError, clue, incomplete, isolation_notes, read_recorded, run_from,
 };
-use splitbrain_analysis::judge::checks::damaged;
 use splitbrain_checkers::checker::{Checker, Options};
 use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::Finding;
@@ -57,21 +57,14 @@ pub(crate) struct Request<'a> {
     program: Option<&'a ModelProgram>,
     /// The part of the time limit that earlier checks have used.
     elapsed: Duration,
-    /// Whether it is the history of a run with `shell` or `code`, which records such a value as an error.
-    may_have_damaged_values: bool,
+    /// The run whose history it is.
+    run: Option<Arc<plan::Run>>,
 }
 
 impl<'a> From<&'a CheckArgs> for Request<'a> {
     fn from(arguments: &'a CheckArgs) -> Request<'a> {
         let (mapping, elapsed) = (Mapping::default(), Duration::ZERO);
-        Request {
-            arguments,
-            mapping,
-            html: None,
-            program: None,
-            elapsed,
-            may_have_damaged_values: false,
-        }
+        Request { arguments, mapping, html: None, program: None, elapsed, run: None }
     }
 }
 
@@ -275,8 +268,8 @@ fn examine(
         let time = time.saturating_sub(begun.elapsed());
         notes.extend(isolation_notes(checker, &reading.history, (beginning, &options), time));
     }
-    if arguments.may_have_damaged_values {
-        damaged::reject(&mut finding, &reading.history);
+    if let Some(run) = &arguments.run {
+        run.complete(&mut finding, &reading.history).map_err(Refusal::File)?;
     }
     Ok(Examined { reading, finding, notes, alternatives })
 }

@@ -130,7 +130,7 @@ fn the_printed_command_plans_what_the_hunt_ran() {
             // Only a file has lines.
             replay.decisions.phase_lines.clear();
             // A file that lists `convergent` requires it, while a hunt is for any target.
-            replay.decisions.advisory_convergent = true;
+            replay.decisions.advisory_convergent |= text.contains("convergent");
             let sent = clusters.plan(&case, &replay.workload.name, seed).expect(&text);
             let run = plan_file::parse("plan", &plan_file::to_yaml(&sent).unwrap()).unwrap();
             assert_eq!(run.workload, replay.workload, "{text}");

@@ -9,8 +9,7 @@ use super::Case;
 impl Case<'_> {
     /// Nothing allows a value that no client wrote.
     pub(super) fn allows_invention(&self) -> Option<String> {
-        let allows_some = self.limit.allows(Amount::count(1)) || !self.limit.allows(Amount::ZERO);
-        (self.is(&[Quantity::MadeUp]) && allows_some)
+        (self.is(&[Quantity::MadeUp]) && self.limit.allows_some())
             .then(|| "cannot allow a value that no client wrote: the first one fails the run. Use `made-up=0`".into())
     }
 

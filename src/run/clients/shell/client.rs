@@ -13,7 +13,7 @@ use splitbrain_targets::driver::{Client, Cluster, Node, Reply, Request};
 use splitbrain_targets::exchange::{self, Ids};
 use splitbrain_targets::types::{Answer, Operation, told};
 use splitbrain_workload::script::Text;
-use splitbrain_workload::types::shell::{REFUSED, UNREADABLE, mentions, operations_of, output};
+use splitbrain_workload::types::shell::{REFUSED, mentions, operations_of, output, unreadable};
 
 use super::process::Process;
 use super::{Commands, KEPT};
@@ -124,10 +124,7 @@ impl ShellClient {
                 is_padded,
             ) {
                 Ok(value) => Reply::Ok(value),
-                Err(expected) => Reply::Info(format!(
-                    "{UNREADABLE} `{}`; expected {expected}",
-                    text::excerpt(&masked())
-                )),
+                Err(expected) => Reply::Info(unreadable(&text::excerpt(&masked()), expected)),
             },
         }
     }

@@ -17,7 +17,7 @@ use splitbrain_checkers::history::Function;
 use splitbrain_checkers::invariants::{INVARIANT, TRANSACTION};
 use splitbrain_support::text;
 use splitbrain_targets::driver::Request;
-pub use splitbrain_targets::driver::UNREADABLE;
+pub use splitbrain_targets::driver::{UNREADABLE, unreadable, unreadable_output};
 use splitbrain_targets::types::{self, Answer, Operation, REPLICA_READ, Takes, Type};
 
 use crate::DataType;

@@ -66,8 +66,7 @@ impl Process {
     }
 }
 
-/// The processes that a fault of the node hits. Empty without root, which no fault can do without either. The nodes of
-/// one machine share its `sockets`.
+/// The processes that a fault of the node hits. The nodes of one machine share its `sockets`.
 pub async fn of(
     node: &NodeSpec,
     machine: &dyn Machine,

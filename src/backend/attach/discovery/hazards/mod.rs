@@ -15,7 +15,7 @@ use splitbrain_targets::hazards::{Disruption, Hazard, Scope};
 use tokio::sync::OnceCell;
 
 use crate::access::Machine;
-use crate::attach::open_machines;
+use crate::attach::{open_machines, require_root};
 
 /// Call once the rest of the survey is complete.
 pub async fn find(target: &TargetSpec) -> Vec<Hazard> {
@@ -24,6 +24,10 @@ pub async fn find(target: &TargetSpec) -> Vec<Hazard> {
         hazards.extend(driver.hazards(&drivers::cluster(target)).await);
     }
     let conditional = Vec::from_iter(hazards.extract_if(.., |it| it.unless.is_some()));
+    // Without root, no process can be inspected, and no fault can be injected either.
+    if require_root(target).await.is_err() {
+        return hazards;
+    }
     let machines = open_machines(target).await;
     let machines = Vec::from_iter(machines.into_iter().map(|it| (it, OnceCell::new())));
     let nodes = target.nodes.all().iter().zip(machines.iter().cycle());
@@ -61,14 +65,12 @@ async fn confirmed(
     let hazard = Hazard { unless: None, ..hazard.clone() };
     match servers::starts_with(wanted, processes, machine).await {
         Some(is_safe) => (!is_safe).then_some(hazard),
-        // Without root there are no processes, and no faults either.
-        None if processes.is_empty() => None,
         None => {
             let file = wanted.file.display();
             let problem = format!(
-                "it is unknown whether a restart keeps the server's `appendonly`, because {file} cannot be read"
+                "it is unknown whether a restart keeps the server's `appendonly`, because its process or {file} cannot be read"
             );
-            Some(Hazard { problem, fix: "restore that file".into(), ..hazard })
+            Some(Hazard { problem, fix: "make that file readable".into(), ..hazard })
         }
     }
 }

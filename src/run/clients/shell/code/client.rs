@@ -12,7 +12,7 @@ use splitbrain_targets::exchange;
 use splitbrain_targets::external::ExternalDriver;
 use splitbrain_targets::types::{Answer, REPLICA_READ};
 use splitbrain_workload::types::shell::code::{AMBIGUOUS, call};
-use splitbrain_workload::types::shell::{Code, UNREADABLE, operations_of};
+use splitbrain_workload::types::shell::{Code, operations_of, unreadable};
 
 use super::super::{Commands, KEPT};
 use super::refusals::{Meaning, Returned, Shape};
@@ -136,7 +136,7 @@ impl CodeClient {
             _ if allows_text || has_only_integers(&value) => Reply::Ok(value),
             _ => {
                 let shown = text::excerpt(&self.shortened(&json!(value).to_string()));
-                Reply::Info(format!("{UNREADABLE} `{shown}`; expected integers"))
+                Reply::Info(unreadable(&shown, "integers"))
             }
         }
     }
