@@ -133,6 +133,7 @@ fn printed_command(run: &Run) -> Option<String> {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn the_first_command_leads_to_a_pass_in_each_deployment() {
     (0..3).for_each(check);
 }

@@ -150,6 +150,7 @@ fn with_container(phases: &[&str], work: impl FnOnce(&Scene<'_>, &Receiver<Durat
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_container_that_is_started_again_can_be_cut_off_in_its_new_network() {
     with_container(&PHASES, |scene, down| check(scene, down, "container etcd-2 (n2)"));
 }

@@ -99,6 +99,7 @@ fn an_unrelated_server_is_named_and_never_stands_in_for_a_node() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_missing_voter_prevents_a_pass_and_the_printed_file_has_it() {
     let (_groups, namespace) = (Groups::new(), Namespace::new());
     let (mut cluster, shell) = (etcd_on_loopback(&namespace), shell(&namespace));

@@ -94,6 +94,7 @@ fn script(namespace: &Namespace, lines: &str) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn every_shape_holds_at_the_nodes_addresses_and_through_dnat() {
     need("perl", "perl-base");
     // As with kube-proxy, the router translates 10.96.0.N to the node's address, and the responses back.

@@ -29,6 +29,7 @@ services:
 "#;
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_published_port_leads_to_the_cluster_of_its_container() {
     let docker = Docker::start();
     let shell = docker.shell();

@@ -86,6 +86,7 @@ impl QuickStart {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn sentinel_loses_writes_and_cannot_pass_without_its_sentinels() {
     need("redis-server", "redis-server");
     let cluster = QuickStart::new("sentinel");

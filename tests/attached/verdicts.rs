@@ -145,6 +145,7 @@ fn zookeeper_on_hosts_by_ssh_is_cp() {
 
 /// All hosts are cut at once, however many there are.
 #[test]
+#[ignore = "long: make test-all"]
 fn five_hosts_are_cut_at_once() {
     const WORKLOAD: &str = "\
 type: register

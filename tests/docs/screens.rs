@@ -153,6 +153,7 @@ fn a_comparison_fits_and_has_a_page() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn the_bundle_of_an_existing_cluster_has_the_text_and_the_page() {
     let program = with_runs(&["sentinel-url"]);
     let rejected = program.output(&["bundle", "sentinel-url", "--control", "wait=1"]);

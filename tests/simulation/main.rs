@@ -230,6 +230,7 @@ async fn no_sabotage_passes_under_a_kill() {
 }
 
 #[tokio::test(start_paused = true)]
+#[ignore = "long: make test-all"]
 async fn no_sabotage_passes_under_other_faults_or_none() {
     let faults = [Fault::Partition, Fault::Pause, Fault::None].into_iter();
     assert_all(faults.flat_map(|fault| cells(fault, &UNDER_EVERY_FAULT))).await;

@@ -130,6 +130,7 @@ fn a_repeated_increment_is_counted_twice() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_dead_pool_fails_the_run_and_its_calls_are_counted() {
     let texts = ["but a new process was served", "calls of client.py never returned"];
     assert_fails("client.py", "leaks", "the client did not recover", &texts);

@@ -51,6 +51,7 @@ remedies:
 "#;
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_users_recipe_records_its_settings_and_leads_to_the_comparison() {
     let scene = Scene::new();
     scene.file("store.yaml", OWN_TARGET);

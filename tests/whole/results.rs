@@ -45,6 +45,7 @@ fn without_markup(page: &str) -> String {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn every_kind_of_result_has_the_notes_of_its_parts_in_every_output() {
     let audit = "audit -t three.yaml --set n=4 --only disk";
     for (line, directory, [json, page], note) in [

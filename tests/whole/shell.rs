@@ -164,6 +164,7 @@ expect: [errors<1%]"#;
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_command_without_an_effect_stops_the_run_with_its_output() {
     let register = r#"type: register
 keys: 2

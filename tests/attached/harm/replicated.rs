@@ -83,6 +83,7 @@ fn mariadb_replicas_get_no_writes_and_the_password_stays_secret() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_replica_that_stays_stopped_fails_the_run_and_gets_no_writes() {
     need("mariadbd", "mariadb-server");
     let cluster = QuickStart::new("mariadb");

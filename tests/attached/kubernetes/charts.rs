@@ -36,6 +36,7 @@ impl Kubernetes {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn sidecars_are_nodes_and_services_lead_to_their_pods() {
     let kubernetes = Kubernetes::with_redis();
     // db-1 advertises the name of the Service, and db-2 its cluster IP.
