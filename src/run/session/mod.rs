@@ -232,14 +232,18 @@ impl Session {
         self.seal_keys();
         let commanded = self.shared.clock.now();
         self.record_change(commanded);
+        // A one-off command has its effect while it runs, so it needs its canaries then.
+        let is_one_off = kind.is_command() && kind.is_brief(&options);
+        if is_one_off {
+            let canaries = self.contexts().filter_map(|it| it.objects.canaries());
+            canaries.for_each(|mut it| it.faults_changed());
+        }
         let trigger = hit.as_ref().map(|hit| hit.event.clone());
         let ongoing = match hit.zip(spec.held_call()) {
             Some((hit, held)) => self.strike(hit, held, (id, &nodes), kind.inject(context)).await,
             None => kind.inject(context).await,
         };
         let ongoing = ongoing.map_err(|error| failed(&name, error))?;
-        // A one-off command has its effect while it runs.
-        let is_one_off = kind.is_command() && kind.is_brief(&options);
         let began = if is_one_off { commanded } else { self.shared.clock.now() };
         self.seal_keys();
         let record = FaultRecord {
