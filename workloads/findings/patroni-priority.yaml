@@ -18,9 +18,9 @@ rate: 5/s
 phases:
   - healthy: 2s
   # n3 must lead, but a transfer to the current leader has no effect
-  # and cannot be verified. The first one goes to n1 or n2.
-  - { admin: transfer-leader, for: 3s }
-  - healthy: 8s
+  # and cannot be verified. After a stop, n3 is a follower.
+  - { stop: n3, for: 6s }
+  - healthy: 10s
   - { admin: { operation: transfer-leader, to: n3 }, for: 3s }
   - healthy: 8s
   # Only etcd's ports: the standbys still reach n3's PostgreSQL and REST API.
