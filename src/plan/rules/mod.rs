@@ -303,7 +303,10 @@ fn operations(
         problems.add(
             Subject::Type,
             message,
-            format!("use {}another target", types.collect::<String>()),
+            format!(
+                "use {}another target, or add a client with `code` or `shell`",
+                types.collect::<String>()
+            ),
         );
         return;
     }
