@@ -63,6 +63,11 @@ fn results_have_only_the_names_of_secrets_and_a_replay_gets_the_values() {
     let open = "find results/*/2* results/suite/* bug-report -prune -perm /077";
     assert_eq!(shell(&scene, open, 0), "");
 
+    let question = shell(&scene, "$0 run results/w-store/latest", 254);
+    assert!(
+        question.contains("API_KEY=<secret.API_KEY>") && !question.contains("hush"),
+        "{question}"
+    );
     let replay = "$0 run results/w-store/latest --allow-shell";
     shell(&scene, &format!("rm seen; {replay}"), 1);
     assert_eq!(last_seen(), "hush-1111 hush-2222");

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use splitbrain_faults::FaultSpec;
-use splitbrain_plan::{load_faults, program};
+use splitbrain_plan::{load_faults, program, stored_secrets};
 use splitbrain_run::command::supervisor;
 use splitbrain_run::console::{Console, Planner, Rejection};
 use splitbrain_spec::RunSpec;
@@ -105,6 +105,12 @@ pub(crate) fn reject_stored_shell(plan: &RunSpec) -> Result<(), String> {
         for entry in [directory].into_iter().chain(env).chain(commands).chain(code) {
             lines.extend(entry.lines().map(|line| format!("\n  | {}", text::plain(line))));
         }
+    }
+    // A value that could be code stays visible, because the user is asked to trust it.
+    let could_be_code =
+        |value: &str| value.contains(|it: char| it.is_whitespace() || "$`".contains(it));
+    for (name, value) in stored_secrets::of(plan).iter().filter(|(_, it)| !could_be_code(it)) {
+        lines = lines.replace(value, &format!("<secret.{name}>"));
     }
     match lines.is_empty() {
         true => Ok(()),
