@@ -54,7 +54,8 @@ fn jepsen_logs() {
 fn utf_16_without_a_byte_order_mark_is_rejected_by_every_reader() {
     let edn = "{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read :value 1}\n";
     let json = "{\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n";
-    let orders: [(_, fn(u16) -> [u8; 2]); 2] =
+    type ToBytes = fn(u16) -> [u8; 2];
+    let orders: [(_, ToBytes); 2] =
         [("UTF-16LE", u16::to_le_bytes), ("UTF-16BE", u16::to_be_bytes)];
     for text in
         [edn, json, "0 :invoke :read nil\n", "process,type,f\n0,invoke,read\n", "w(1,1,1,1)\n"]
