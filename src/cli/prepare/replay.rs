@@ -35,7 +35,8 @@ pub fn planned(file: &Path, request: &RunRequest) -> Result<Planned, Exit> {
     }
     let text = fs::read_to_string(file).map_err(|error| refuse(format!("{shown}: {error}")))?;
     let tree: serde_json::Value = serde_yaml::from_str(&text).unwrap_or_default();
-    if ["request", "workload", "target"].iter().any(|key| tree.get(key).is_none()) {
+    let has = |key: &str| tree.get(key).is_some();
+    if !has("format") && !["request", "workload", "target"].into_iter().all(has) {
         return Err(refuse(format!(
             "{shown} is not a splitbrain plan. Pass a run directory or a workload file"
         )));

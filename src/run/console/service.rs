@@ -344,7 +344,8 @@ impl<'a> Service<'a> {
         let mut found = attach::discovery::hazards(target).await;
         let silent = Vec::from_iter(found.extract_if(.., |it| it.is_unreachable).map(|it| it.node));
         let known = &mut self.surveyed.borrow_mut().target.survey.hazards;
-        known.retain(|it| (has_faults || silent.contains(&it.node)) && !found.contains(it));
+        known.retain(|it| has_faults || silent.contains(&it.node));
+        known.retain(|old| !found.iter().any(|new| new.node == old.node && new.scope == old.scope));
         known.append(&mut found);
     }
 
