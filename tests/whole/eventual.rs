@@ -67,6 +67,23 @@ fn overwritten_divergence_fails_unless_it_is_declared() {
 }
 
 #[test]
+fn check_finds_a_divergence_that_a_later_fault_repaired() {
+    let scene = Scene::new();
+    let workload = scene.file(
+        "workload.yaml",
+        "type: register\noperations: { read: 1, write: 1 }\nkeys: 2\nrate: 10/s\ncheck: [eventual]\n\
+         phases: [healthy: 1s, { partition: { isolate: n3 }, for: 1s }, healthy: 5s, \
+         { kill: n3, for: 500ms }, healthy: 1s, settle: 1s]",
+    );
+    let run = run(&scene.results(), &workload, STORE, &["--set", "behaviour=resyncs"]);
+    assert_eq!(run.exit, 1, "{}", run.story());
+    let history = run.folder.join("history.jsonl");
+    let output = splitbrain().arg("check").arg(history).arg("--model=eventual").output().unwrap();
+    let printed = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.code() == Some(1) && printed.contains("after fault 1"), "{printed}");
+}
+
+#[test]
 fn nothing_excuses_an_invented_value() {
     let scene = Scene::new();
     let run = store(&scene, "garbles", "assume: AP\ndiverges: true\ncheck: [eventual]");

@@ -6,6 +6,7 @@ correct      nothing else
 delayed      a write becomes visible after 2 s
 read-repair  a failed push is not retried, but a read pushes its key again
 gives-up     a failed push is not retried
+resyncs      a failed push is not retried, but a node that starts gets all data
 garbles      a retried push carries another value
 """
 
@@ -35,7 +36,7 @@ def send(peer: str, key: str, stamp: float, value: str | None) -> None:
 def push(key: str, stamp: float) -> None:
     for peer in peers:
         send(peer, key, stamp, versions[key][stamp])
-        if behaviour not in ("gives-up", "read-repair"):
+        if behaviour not in ("gives-up", "read-repair", "resyncs"):
             pending[peer, key, stamp] = time.time()
 
 
@@ -44,7 +45,10 @@ def receive() -> None:
         message, (peer, _) = udp.recvfrom(1000)
         key, stamp, value = json.loads(message)
         with lock:
-            if value is None:
+            if not key:
+                for known, values in versions.items():
+                    send(peer, known, *max(values.items()))
+            elif value is None:
                 pending.pop((peer, key, stamp), None)
             else:
                 versions.setdefault(key, {})[stamp] = value
@@ -93,6 +97,10 @@ class Handler(BaseHTTPRequestHandler):
 
 
 udp.bind((me, PORT))
+if behaviour == "resyncs":
+    # An empty key asks for all data.
+    for other in peers:
+        send(other, "", 0, None)
 for task in (receive, retry):
     threading.Thread(target=task, daemon=True).start()
 ThreadingHTTPServer.request_queue_size = 128

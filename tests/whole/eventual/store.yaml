@@ -2,7 +2,7 @@ driver: http
 nodes: 3
 failover-allowance: 0s
 warm-up: 200ms
-settings: { behaviour: [correct, delayed, read-repair, gives-up, garbles] }
+settings: { behaviour: [correct, delayed, read-repair, gives-up, resyncs, garbles] }
 when: [{ setting: { behaviour: delayed }, repair-time: 10s }]
 lists: { all: { each: "{ip}", join: "," } }
 start: exec python3 {target-dir}/store.py {behaviour} {ip} {all}
