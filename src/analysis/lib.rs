@@ -4,11 +4,12 @@
 //! `report` gives what `run` gave, and a history that was cut off by a hard kill is checked as
 //! far as it reaches.
 //!
-//! The stages are [`input`], [`measure`], [`judge`], [`explain`] and [`summary`]. Each uses only those before it.
+//! The stages are [`input`], [`cluster`], [`measure`], [`judge`], [`explain`] and [`summary`]. Each uses only those before it.
 //! `run_data` and `unknown` serve all of them.
 //!
 //! This crate is internal to splitbrain, and has no stable API.
 
+pub mod cluster;
 pub mod explain;
 pub mod input;
 pub mod judge;
@@ -22,21 +23,21 @@ pub mod synthetic;
 mod tier;
 pub mod unknown;
 
+pub use cluster::windows::{faults_of, serving};
+pub use cluster::{ClusterHistory, LeaderSpan};
 pub use explain::circumstances::{unpack_circumstances, with_circumstances};
-pub use explain::diagnosis::{
-    Delivery, Exchange, LeaderSpan, RowKind, SevereLines, find_word, fold,
-};
+pub use explain::diagnosis::{Delivery, Exchange, RowKind, SevereLines, find_word, fold};
 pub use explain::headline::reasons_if;
 pub use explain::notes::{notes, warnings};
 pub use input::key_prefix::KeyPrefix;
 pub use input::recorded::{BASE_MEMORY, MEMORY_PER_HISTORY_BYTE, Recorded, read};
-pub use input::window::{faults_of, serving};
 pub use judge::checks::{CheckResult, ClientFailure, Role, ServerFailure};
 pub use judge::fail_fast::{violated_model, violates_linearizability};
 pub use judge::limits::{Held, LimitView};
 pub use judge::outcome::agreement::Aspect;
 pub use judge::outcome::{
-    Excused, FailureCause, Outcome, Party, Reason, Source, Status, asks_for_cap, of_verdict,
+    Excused, ExperimentRow, FailureCause, Outcome, Party, Reason, Source, Status, asks_for_cap,
+    of_verdict,
 };
 pub use judge::triggers::{TriggerNote, has_fired, never_fired};
 pub use judge::unverified::RandomFaults;

@@ -11,7 +11,6 @@ use splitbrain_checkers::finding::{Finding, Witness};
 use splitbrain_checkers::history::{History, Time};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
-use splitbrain_faults::FaultRecord;
 use splitbrain_sandbox::LinkEvent;
 use splitbrain_spec::RunSpec;
 use splitbrain_spec::config::remedy::Ineffective;
@@ -20,8 +19,9 @@ use splitbrain_spec::workload::expect::Quantity;
 use splitbrain_store::WORKLOADS;
 use splitbrain_support::text::assignments;
 
+use crate::cluster::windows as window;
+use crate::cluster::{ClusterHistory, Succession};
 use crate::input::history::Promises;
-use crate::input::window;
 use crate::judge::checks;
 use crate::judge::checks::{CheckDef, CheckResult, Role};
 use crate::judge::limits::{Held, LimitView};
@@ -49,12 +49,7 @@ pub struct RunData {
     pub history: History,
     /// When each phase of the plan ran.
     pub phases: Vec<PhaseSpan>,
-    /// The fault windows, in time order.
-    pub partitions: Vec<Partition>,
-    /// The partitions of whole links, before they were merged into windows.
-    pub partition_records: Vec<Partition>,
-    /// All faults except partitions of whole links. The CAP verdict ends where the first one begins.
-    pub faults: Vec<FaultRecord>,
+    pub cluster: ClusterHistory,
     pub triggers: Vec<TriggerNote>,
     /// What the probers saw, in time order. A link is unknown before its first event.
     pub links: Vec<LinkEvent>,
@@ -102,28 +97,39 @@ pub struct RunData {
 }
 
 impl RunData {
-    /// When the first fault was commanded. `Time::MAX` if the run had none.
-    pub(crate) fn first_fault_time(&self) -> Time {
-        self.partitions.first().map_or(Time::MAX, |it| it.commanded)
+    /// The windows under the names that the run stored, for JSON output.
+    pub fn stored_windows(&self) -> Vec<Partition> {
+        self.cluster.stored_windows(self.plan.target.nodes.topology().selectable())
+    }
+
+    /// Of the cluster, or of the only shard whose leader changed.
+    pub fn succession(&self) -> Succession {
+        self.cluster.succession(&self.history)
     }
 
     pub fn outages(&self) -> Outages<'_> {
-        Outages::new(&self.history, &self.partitions, &self.availability)
+        Outages::new(&self.history, &self.cluster.windows, &self.availability)
     }
 
     /// The word for a fault window in this run.
     pub fn stretch(&self) -> &'static str {
-        if self.faults.is_empty() { "partition" } else { "fault" }
+        if self.cluster.faults.is_empty() { "partition" } else { "fault" }
     }
 
     /// Whether the run can have a CAP verdict: it has no other fault, or a partition healed before it.
     pub fn is_classified(&self) -> bool {
-        self.faults.is_empty() || !window::classified(&self.partitions, &self.faults).is_empty()
+        self.cluster.faults.is_empty()
+            || !window::classified(&self.cluster.windows, &self.cluster.faults).is_empty()
     }
 
     /// Whether the final reads found different values at the replicas, whether or not a check compares them.
     pub fn replicas_differ(&self) -> bool {
         self.replicas.as_ref().is_some_and(|it| it.answers.agree == Some(false))
+    }
+
+    /// The final reads show a divergence even if no check looks for one.
+    pub fn has_diverged(&self) -> bool {
+        self.replicas_differ() || self.findings.iter().any(CheckResult::shows_divergence)
     }
 
     /// Whether the final reads found each key on one node only.
@@ -141,7 +147,7 @@ impl RunData {
 
     /// Whether any link was cut.
     pub fn is_cut(&self) -> bool {
-        self.partitions.iter().any(|stretch| !stretch.cut.is_empty())
+        self.cluster.windows.iter().any(|stretch| !stretch.cut.is_empty())
     }
 
     /// The result of the first check with this role.

@@ -1,4 +1,4 @@
-//! The fifth stage: what is stored, for one workload, several, or rounds?
+//! The sixth stage: what is stored, for one workload, several, or rounds?
 //!
 //! A run in short: what `run --json` prints and `summary.json` keeps, and all that the demo and the
 //! matrix show of it.

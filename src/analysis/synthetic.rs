@@ -108,7 +108,7 @@ pub fn of_operations(operations: &str, unit: u64) -> RunData {
     (run.history.end, run.replicas) = (Time(400 * unit), None);
     run.findings = vec![result(register::check_history(&run.history))];
     (run.promises, run.convergence, run.outcome) = (None, None, Default::default());
-    (run.partitions, run.partition_records, run.phases, run.durability) = Default::default();
+    (run.cluster.windows, run.cluster.partitions, run.phases, run.durability) = Default::default();
     run.diagnosis.violations = violations::of_run(&run);
     run
 }
@@ -195,7 +195,8 @@ pub fn outcome(data: &RunData) -> super::Outcome {
 
 /// The run with its outcome decided again, after a change.
 pub fn decided(mut data: RunData) -> RunData {
-    let RunData { plan, history, partitions: windows, faults, .. } = &data;
+    let RunData { plan, history, cluster: crate::ClusterHistory { windows, faults, .. }, .. } =
+        &data;
     let run =
         durable::Run { plan, history, windows, faults, is_complete: data.incomplete.is_none() };
     data.durability = durable::assess(&run, data.convergence.as_ref());
@@ -219,7 +220,7 @@ pub fn with_a_retired_key(mut data: RunData) -> RunData {
 /// Links were slow in steps: writes waited, reads were stale.
 pub fn distant() -> RunData {
     let mut data = consistent();
-    data.partitions.clear();
+    data.cluster.windows.clear();
     data.cost = Some(cost::made_up());
     data.verdict.expected = None;
     data.plan.workload.expect.clear();
@@ -231,11 +232,11 @@ pub fn distant() -> RunData {
 /// Three regions, of which the first has the node that leads.
 pub fn regional() -> RunData {
     let mut data = consistent();
-    data.partitions.clear();
+    data.cluster.windows.clear();
     let mut fault = cost::slow(5, 5);
     (fault.began, fault.heal_commanded) = (Time(0), Time(5 * SECOND));
     fault.options.set("regions", ["frankfurt", "tokyo", "sydney"].as_slice().into());
-    data.faults = vec![fault];
+    data.cluster.faults = vec![fault];
     data
 }
 
@@ -255,7 +256,7 @@ pub fn wordy() -> RunData {
     }
     let rows = data.availability.rows.clone();
     for partition in 2..5 {
-        data.partitions.push(data.partitions[0].clone());
+        data.cluster.windows.push(data.cluster.windows[0].clone());
         let again = rows.iter().filter(|row| row.period == Period::Cut { partition: 0 }).cloned();
         let period = Period::Cut { partition };
         data.availability.windows.push(window(period));
@@ -270,7 +271,7 @@ pub fn hostile() -> RunData {
     let bad = "</script><script>alert(1)</script><b>&\"'\u{1b}[31m";
     data.scope.target = bad.to_string();
     data.verdict.sentence = format!("{bad} behaved");
-    data.partitions[0].name = bad.to_string();
+    data.cluster.windows[0].name = bad.to_string();
     data.findings[0].keys[0] = bad.into();
     data.history.operations.iter_mut().for_each(|operation| {
         if operation.error.as_deref().is_some_and(|error| error != MISMATCH) {
@@ -343,9 +344,12 @@ impl Invented {
             replicas: None,
             verdict: verdict(),
             history,
-            partition_records: partitions.clone(),
-            partitions,
-            faults: Vec::new(),
+            cluster: crate::ClusterHistory {
+                windows: partitions.clone(),
+                partitions,
+                voters: nodes,
+                ..Default::default()
+            },
         })
     }
 

@@ -10,7 +10,7 @@ use std::{fmt, io};
 use splitbrain_analysis::{Source, Status, Summary};
 use splitbrain_checkers::history::Time;
 use splitbrain_plan::Planner;
-use splitbrain_spec::{Check, PhaseSpec, RunRequest, RunSpec, WorkloadSpec};
+use splitbrain_spec::{Control, PhaseSpec, RunRequest, RunSpec, WorkloadSpec};
 use splitbrain_store::command::{CommandRecord, CommandStatus, assertion};
 use splitbrain_store::{COMMAND_LOG, RunFolder};
 use splitbrain_support::text;
@@ -163,7 +163,7 @@ impl fmt::Display for CommandExit {
 }
 
 /// The outcome of one control run.
-struct Control {
+struct Played {
     command: Option<CommandExit>,
     /// What was wrong with the cluster.
     outage: Option<String>,
@@ -226,8 +226,8 @@ impl Controls<'_> {
         let mut why = String::new();
         for _ in 0..ATTEMPTS {
             why = match self.run_short() {
-                Ok(Control { outage: Some(why), .. }) | Err(Stop::Error(why)) => why,
-                Ok(Control { command: Some(exit), .. }) if exit.is_failure() => {
+                Ok(Played { outage: Some(why), .. }) | Err(Stop::Error(why)) => why,
+                Ok(Played { command: Some(exit), .. }) if exit.is_failure() => {
                     format!("the command {exit}")
                 }
                 other => return other.map(drop),
@@ -256,7 +256,7 @@ impl Controls<'_> {
             false => vec![schedule.min(exit.length + SHORTEST)],
         };
         match self.run(workload, set, &phases) {
-            Ok(Control { command: Some(exit), .. }) if exit.is_failure() => {
+            Ok(Played { command: Some(exit), .. }) if exit.is_failure() => {
                 Err(Stop::CommandFails(exit))
             }
             // The recorded failure stands unless a control run contradicts it.
@@ -268,7 +268,7 @@ impl Controls<'_> {
         time_before_faults(&self.plan.workload).max(SHORTEST)
     }
 
-    fn run_short(&self) -> Result<Control, Stop> {
+    fn run_short(&self) -> Result<Played, Stop> {
         self.run(&self.plan.workload, &self.set, &[self.short_length()])
     }
 
@@ -278,7 +278,7 @@ impl Controls<'_> {
         workload: &WorkloadSpec,
         set: &[String],
         phases: &[Duration],
-    ) -> Result<Control, Stop> {
+    ) -> Result<Played, Stop> {
         let failed =
             |error: io::Error| Stop::Error(format!("{}: {error}", self.directory.display()));
         let mut control = RunSpec { workload: workload.clone(), ..self.plan.clone() };
@@ -287,7 +287,13 @@ impl Controls<'_> {
         control.keep_rates(|view| {
             planned.iter().any(|it| it.member == view.member && !it.adapts_rate())
         });
-        let workload = without_faults(&control.workload, phases);
+        let lengths = phases.iter().map(|length| Duration::from_millis(length.as_millis() as u64));
+        control.workload.phases.retain(PhaseSpec::is_settle);
+        control.workload.phases.splice(..0, lengths.map(PhaseSpec::healthy));
+        let control = self.planner.control(&control, &Control::NoFaults);
+        let mut workload = control.map_err(Stop::Error)?.workload;
+        // A short run has too few requests for a limit.
+        workload.change_each(|it| it.expect.clear());
         let request = RunRequest {
             workload: "control".into(),
             target: self.plan.request.target.clone(),
@@ -306,7 +312,7 @@ impl Controls<'_> {
         let summary = finished.outcome.map_err(|error| Stop::Error(error.to_string()))?;
         let folder = RunFolder::open(Path::new(&summary.scope.folder)).map_err(failed)?;
         let command = CommandExit::read(&folder).map_err(failed)?;
-        Ok(Control { command, outage: outage(&summary) })
+        Ok(Played { command, outage: outage(&summary) })
     }
 }
 
@@ -323,20 +329,4 @@ fn outage(summary: &Summary) -> Option<String> {
 pub fn time_before_faults(workload: &WorkloadSpec) -> Duration {
     let first_fault = workload.phases.iter().position(PhaseSpec::is_fault);
     workload.phases.iter().take(first_fault.unwrap_or(1)).map(PhaseSpec::length).sum()
-}
-
-fn without_faults(workload: &WorkloadSpec, phases: &[Duration]) -> WorkloadSpec {
-    let mut control = workload.clone();
-    control.phases.retain(PhaseSpec::is_settle);
-    let lengths = phases.iter().map(|length| Duration::from_millis(length.as_millis() as u64));
-    control.phases.splice(..0, lengths.map(PhaseSpec::healthy));
-    control.change_each(|control| {
-        control.expect.clear();
-        // `available` needs a partition, and clients need some check.
-        if control.checks == [Check::Available] {
-            let applicable = Check::applicable(control.data_type, control.data_type.properties());
-            control.checks = applicable.into_iter().map(|(_, check)| check).take(1).collect();
-        }
-    });
-    control
 }

@@ -10,6 +10,7 @@ pub mod batch;
 pub mod bundle;
 pub mod child_runs;
 pub mod control;
+pub mod explain;
 pub mod hunt;
 pub mod index;
 pub mod interrupt;

@@ -52,6 +52,7 @@ fn dispatch(command: CommandArgs, verbose: u8) -> Exit {
         CommandArgs::Hunt(arguments) => commands::hunt::execute(&arguments),
         CommandArgs::Check(arguments) => commands::check::command(&arguments),
         CommandArgs::Report(arguments) => commands::report::execute(&arguments),
+        CommandArgs::Explain(arguments) => commands::explain::execute(&arguments),
         CommandArgs::Bundle(arguments) => commands::bundle::execute(&arguments),
         CommandArgs::Prune(arguments) => commands::prune::execute(&arguments),
         CommandArgs::Compare(arguments) => commands::compare::compare(&arguments),

@@ -78,7 +78,7 @@ const FLAG_HEADINGS: [(&str, &[&str]); 9] = [
             "allow-shell",
         ],
     ),
-    ("Checks", &["expect", "assume", "loses", "diverges", "fail-fast"]),
+    ("Checks", &["expect", "assume", "loses", "diverges", "fail-fast", "explain"]),
     ("Parallel runs", &["times", "at-once", "plan", "image", "parts", "part", "collect"]),
     ("Output", &["results", "json", "show-requests", "rules", "commands"]),
 ];

@@ -122,6 +122,11 @@ pub(crate) enum CommandArgs {
     ///
     /// For the directory of an audit or a hunt, prints its result again.
     Report(ReportArgs),
+    /// Find the cause of a failed run by repeating it with one change at a time
+    ///
+    /// It tries the default settings, the built-in client, the recipe's remedy and fewer faults, and stores
+    /// the results with the run. It then prints the run's summary, and exits as `report` does.
+    Explain(super::commands::explain::ExplainArgs),
     /// Turn a failed run into a portable directory for a bug report
     ///
     /// It has the workload, the target's files, the report and a text for an issue tracker. It is run

@@ -54,7 +54,7 @@ pub fn terminal(data: &RunData, screen: Screen) -> String {
 pub fn for_bundle(data: &RunData, screen: Screen) -> String {
     let mut result = TestResult::of_run(data);
     // Other causes advise the author of the bundle, not its reader.
-    result.outcome.cause.take_if(|it| it.party != Party::Setting);
+    result.outcome.cause.take_if(|it| it.party != Party::Setting && it.experiments.is_empty());
     result.outcome.cause.iter_mut().for_each(|it| it.next = None);
     printout(data, Frame { result: &result, detail: Detail::Full, screen }, Vec::new()).to_string()
 }

@@ -92,6 +92,9 @@ pub struct Decisions {
     /// The flags of a replay have changed its settings or how it is judged, so its request no longer describes it.
     #[serde(skip_serializing_if = "Not::not")]
     pub has_new_criteria: bool,
+    /// The failures that follow from the workload itself. Empty in the plans up to 0.5.0.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub predictions: Vec<crate::control::Prediction>,
     /// The workload's `name`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub title: Option<String>,

@@ -136,7 +136,17 @@ impl RunSpec {
             words.extend_from_slice(flags);
         }
         words.extend_from_slice(arguments);
-        let mut again = super::request::command(&words);
+        self.with_stored_code(&words)
+    }
+
+    /// The command line that plays the control runs of the run in this directory.
+    pub fn explain(&self, directory: &str, arguments: &[String]) -> String {
+        self.with_stored_code(&[&["explain".into(), directory.into()], arguments].concat())
+    }
+
+    /// A command line with these arguments, which lets the plan's commands run.
+    fn with_stored_code(&self, words: &[String]) -> String {
+        let mut again = super::request::command(words);
         again.extend(self.workload.has_shell().then(|| format!(" {ALLOW_FLAG}")));
         again.extend(self.command.iter().map(|it| format!(" {}", it.as_replay_options())));
         again

@@ -103,6 +103,10 @@ run_files! {
 
 /// The directory with the configuration, the log and the exit status of each node.
 pub const NODES: &str = "nodes";
+/// The [`Experiments`](splitbrain_spec::control::Experiments) of `splitbrain explain`.
+pub const CONTROLS: &str = "controls.json";
+/// The directory with their runs.
+pub const CONTROL_RUNS: &str = "controls";
 /// The directory with the data of each node of a failed run.
 pub const DATA: &str = "data";
 /// The directory with the standard error of an external driver.

@@ -49,7 +49,7 @@ async fn a_leader_without_fencing_is_named_and_not_the_nodes_that_reveal_it() {
             flawed_at(leader, Design { first_leader: leader, ..Design::default() }, checks).await;
         let (cause, name) = (run.outcome.cause.as_ref().unwrap(), format!("n{}", leader + 1));
         assert_eq!((cause.party, nodes(cause)), (Party::Store, vec![&*name]), "{cause:?}");
-        let partition = &run.partition_records[0];
+        let partition = &run.cluster.partitions[0];
         let alone = run.history.operations.iter().filter(|it| {
             it.node.as_deref() == Some(&name)
                 && matches!(it.f, Function::Write | Function::Cas)

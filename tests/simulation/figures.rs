@@ -113,7 +113,7 @@ impl ShardCase {
         let late = log
             .outages
             .iter()
-            .zip(&data.partitions)
+            .zip(&data.cluster.windows)
             .map(|(it, fault)| seconds(fault.heal_commanded, it.end));
         let running: f64 = data.availability.windows.iter().map(|it| seconds(it.from, it.to)).sum();
         let spread =

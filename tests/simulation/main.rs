@@ -18,6 +18,7 @@ mod long_runs;
 mod naive_count;
 mod new_type;
 mod next_steps;
+mod parties;
 mod probes;
 mod process;
 mod replicated;

@@ -37,7 +37,7 @@ pub fn count(data: &RunData, stopped: StoppedNodes) -> Count {
     }
     cells.values_mut().for_each(|own| own.sort_by_key(|it| it.due()));
     let is_stopped = |node: &Name, request: &Operation| {
-        data.faults.iter().any(|fault| {
+        data.cluster.faults.iter().any(|fault| {
             ["kill", "pause"].contains(&&*fault.fault)
                 && fault.nodes.contains(node)
                 && (fault.commanded..fault.heal_commanded).contains(&request.due())

@@ -84,7 +84,11 @@ async fn a_store_that_rejects_every_write_gets_no_fault() {
     for name in ["register", "set", "queue", "list-append"] {
         let data_type = DataType::find(name).unwrap();
         let data = run(&plan(data_type, Fault::Kill, ""), data_type, Sabotage::RejectsWrites).await;
-        assert_eq!((data.outcome.status, data.faults.len()), (Status::Unknown, 0), "{name}");
+        assert_eq!(
+            (data.outcome.status, data.cluster.faults.len()),
+            (Status::Unknown, 0),
+            "{name}"
+        );
         assert!(splitbrain_analysis::warnings(&data)[0].contains("For example"), "{name}");
     }
 }

@@ -133,7 +133,7 @@ pub async fn play_with_leader(
 /// The positions in the schedule of the faults that the story has.
 fn named_faults(run: &RunData) -> BTreeSet<usize> {
     let steps = run.diagnosis.story.steps.iter().filter(|it| it.event.kind == EventKind::Fault);
-    let position = |time| run.partitions.iter().rposition(|it| it.commanded <= time).unwrap();
+    let position = |time| run.cluster.windows.iter().rposition(|it| it.commanded <= time).unwrap();
     steps.map(|it| position(it.event.time)).collect()
 }
 
@@ -145,7 +145,7 @@ async fn assert_stories(runs: usize) -> usize {
         let case = StoryCase::draw(seed);
         let recording = case.play(seed).await;
         let run = judge_run(&recording.folder, recording.folder.spec().unwrap()).unwrap().0;
-        assert_eq!(run.partitions.len(), case.faults.len(), "seed {seed}: {case:?}");
+        assert_eq!(run.cluster.windows.len(), case.faults.len(), "seed {seed}: {case:?}");
         // The fault may have found no data to damage, or later writes may have repaired it.
         if run.outcome.status != Status::Fail {
             continue;

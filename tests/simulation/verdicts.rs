@@ -76,7 +76,7 @@ pub async fn record(
 
 /// The length of each partition.
 fn seconds(data: &RunData) -> Vec<u64> {
-    data.partitions.iter().map(|it| it.heal_commanded.since(it.began).as_secs()).collect()
+    data.cluster.windows.iter().map(|it| it.heal_commanded.since(it.began).as_secs()).collect()
 }
 
 /// A run of the built-in `register`.
@@ -181,7 +181,7 @@ async fn only_a_hunt_begins_its_faults_before_the_rate_is_found() {
         let mut plan = backend::load(workload, &format!("{SANDBOX}\nrate: 120/s"), true, 1);
         plan.for_hunt = for_hunt;
         let data = run(&plan, design).await;
-        let baseline = data.partitions[0].commanded.since(data.history.nemesis[0].time);
+        let baseline = data.cluster.windows[0].commanded.since(data.history.nemesis[0].time);
         assert_eq!(baseline < Duration::from_millis(2500), for_hunt, "{baseline:?}");
     }
 }
@@ -194,7 +194,7 @@ async fn the_first_fault_waits_until_a_stall_no_longer_prevents_a_pass() {
     let data = run(&backend::load(workload, SANDBOX, true, 1), design).await;
     assert_eq!(data.outcome.status, Status::Pass, "{:?}", data.outcome);
     // By then, as many requests have succeeded as failed in the stall.
-    let first_fault = data.partitions[0].commanded;
+    let first_fault = data.cluster.windows[0].commanded;
     assert!(first_fault.since(Time(0)).as_secs() >= 9, "{first_fault}");
 }
 
@@ -203,7 +203,7 @@ async fn an_existing_cluster_recovers_before_the_next_partition() {
     let (failover, catch_up) = (Some(Duration::from_secs(2)), Duration::from_secs(20));
     let design = Design { failover, catch_up, has_fencing: true, ..Design::default() };
     let data = run_on(&attached_plan(design, 1, ""), design, Some(Existing::default())).await;
-    let pause = data.partitions[1].commanded.since(data.partitions[0].heal_commanded);
+    let pause = data.cluster.windows[1].commanded.since(data.cluster.windows[0].heal_commanded);
     assert_eq!((data.verdict.kind, pause.as_secs()), (Kind::CP, catch_up.as_secs()));
 }
 

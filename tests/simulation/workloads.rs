@@ -77,7 +77,7 @@ async fn a_partition_lasts_until_every_workload_has_its_evidence() {
     for workloads in [[LIGHT, STRICT], [STRICT, LIGHT]] {
         let all = judge(&play(workloads, PARTITION, fails_over_after(25), SANDBOX).await);
         assert_statuses(&all, [Status::Pass; 2]);
-        let partition = &all.worst().partitions[0];
+        let partition = &all.worst().cluster.windows[0];
         let seconds = partition.heal_commanded.since(partition.began).as_secs();
         assert!((25..60).contains(&seconds), "{seconds} s");
     }

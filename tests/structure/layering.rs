@@ -93,13 +93,13 @@ fn each_stage_of_the_planner_uses_only_earlier_ones() {
 
 #[test]
 fn each_stage_of_the_analysis_uses_only_earlier_ones() {
-    let stages = ["input", "measure", "judge", "explain", "summary"];
+    let stages = ["input", "cluster", "measure", "judge", "explain", "summary"];
     assert_stages("analysis", &stages, &["run_data", "unknown"]);
 }
 
 #[test]
 fn nothing_that_decides_an_outcome_reads_its_explanation() {
-    for stage in ["input", "measure", "judge", "unknown"] {
+    for stage in ["input", "cluster", "measure", "judge", "unknown"] {
         for file in sources(&root().join("analysis").join(stage)) {
             assert!(used_by(&file, ".diagnosis").is_empty(), "{file:?} reads `diagnosis`");
         }

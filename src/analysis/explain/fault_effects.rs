@@ -8,10 +8,10 @@ use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
 use splitbrain_faults as faults;
-use splitbrain_faults::{FaultRecord, fault_names};
+use splitbrain_faults::FaultRecord;
 use splitbrain_support::text;
 
-use crate::input::window::faults_of;
+use crate::cluster::windows::faults_of;
 
 /// Clauses on each fault window and on data loss. The windows are the periods of `availability`.
 ///
@@ -47,7 +47,7 @@ pub fn told(
 fn happened(fault: &FaultRecord) -> String {
     let known = faults::fault(&fault.fault);
     let done = known.map_or("hit", |known| known.done);
-    let who = fault_names::affected(fault);
+    let who = crate::cluster::faults::affected_nodes(fault);
     let were = if fault.nodes.len() == 1 { "was" } else { "were" };
     let period = fault.period();
     let options = match known.is_some_and(|known| known.subject.is_none()) {

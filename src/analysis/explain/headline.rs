@@ -58,7 +58,8 @@ impl Headline {
         let Headline { label, text, names_verdict } = self;
         match cap {
             Some(cap @ (Kind::CP | Kind::AP)) if !names_verdict => {
-                let scope = if data.faults.is_empty() { "" } else { " under partitions alone" };
+                let scope =
+                    if data.cluster.faults.is_empty() { "" } else { " under partitions alone" };
                 (label, format!("{text} (behaved {cap}{scope})"))
             }
             _ => (label, text),
@@ -291,12 +292,12 @@ fn violation(data: &RunData, result: &CheckResult) -> String {
 }
 
 fn loss_may_need_no_fault(data: &RunData) -> bool {
-    may_be_early_race(data) || cause::has_early_loss(data) || has_early_conflict(data)
+    may_be_early_race(data) || super::violations::has_early_loss(data) || has_early_conflict(data)
 }
 
 /// Whether a write that was acknowledged before the first fault lost a conflict.
 fn has_early_conflict(data: &RunData) -> bool {
-    let first_fault = data.first_fault_time();
+    let first_fault = data.cluster.healthy_until();
     let mut early = data.history.operations.iter().filter(|it| end(it) < first_fault);
     let found = &data.durability;
     // With any other loss, the fault may have taken the write, and left an older value.
@@ -371,15 +372,16 @@ fn place_of_reads<'r>(
 fn after_faults(data: &RunData, finding: &Finding) -> String {
     let operations = finding.validity.witness().into_iter().flat_map(|it| &it.operations);
     let end = operations.map(|it| it.complete.unwrap_or(it.invoke)).max().unwrap_or(Time::MAX);
-    let earlier = data.faults.iter().filter(|fault| fault.commanded <= end);
+    let earlier = data.cluster.faults.iter().filter(|fault| fault.commanded <= end);
     let kinds: Vec<&str> = earlier.map(|fault| fault.fault.as_str()).collect();
     let Some(&first) = kinds.first() else { return String::new() };
     if story::needs_no_fault(data, &finding.check) {
         return String::new();
     }
-    let is_partitioned = data.partitions.iter().any(|it| !it.cut.is_empty() && it.commanded <= end);
+    let is_partitioned =
+        data.cluster.windows.iter().any(|it| !it.cut.is_empty() && it.commanded <= end);
     if is_partitioned || kinds.iter().any(|kind| *kind != first) {
-        return " after several faults".into();
+        return " after a fault".into();
     }
     let noun = match first {
         "power-cut" => "power cut".into(),
@@ -390,10 +392,8 @@ fn after_faults(data: &RunData, finding: &Finding) -> String {
         "upgrade" => "node upgrade".into(),
         other => format!("{other} fault"),
     };
-    match kinds.len() {
-        1 => format!(" after a {noun}"),
-        count => format!(" after {count} {noun}s"),
-    }
+    // A count would suggest that the violation needs all of them.
+    format!(" after a {noun}")
 }
 
 #[cfg(test)]
@@ -405,7 +405,7 @@ mod tests {
     #[test]
     fn faults_are_not_blamed_for_stale_reads_that_began_without_them() {
         let mut data = synthetic::stale_reads();
-        data.faults = vec![crate::synthetic::cost::slow(0, 5)];
+        data.cluster.faults = vec![crate::synthetic::cost::slow(0, 5)];
         let mut headline = |time, timing| {
             let proof = Proof::Stale { read: 0, missed: 0, age: Default::default(), behind: 1 };
             let kind = ViolationKind::StaleRead;
@@ -429,7 +429,7 @@ mod tests {
     #[test]
     fn faults_are_not_blamed_for_a_conflict_that_preceded_them() {
         let mut data = synthetic::lost_writes();
-        data.faults = vec![synthetic::cost::slow(0, 5)];
+        data.cluster.faults = vec![synthetic::cost::slow(0, 5)];
         let loss = data.findings.iter().find(|it| counts_loss(it)).unwrap().clone();
         let operations = &data.history.operations;
         let [early, late] = [operations[0].index, operations[operations.len() - 1].index];

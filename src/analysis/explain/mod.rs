@@ -1,4 +1,4 @@
-//! The fourth stage: what should a reader know about the outcome? Nothing here changes it.
+//! The fifth stage: what should a reader know about the outcome? Nothing here changes it.
 
 pub mod cause;
 pub(crate) mod circumstances;

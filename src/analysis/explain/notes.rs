@@ -23,6 +23,7 @@ const NOTHING_ON_DISK: &str =
 
 pub fn notes(data: &RunData) -> Vec<Note> {
     let caveat = data
+        .cluster
         .faults
         .iter()
         .find_map(|it| it.caveat())
@@ -61,7 +62,7 @@ fn story_has_empty_power_cut(data: &RunData) -> bool {
     let steps = &data.diagnosis.story.steps;
     let has_step =
         |time| steps.iter().any(|it| (it.event.kind, it.event.time) == (EventKind::Fault, time));
-    data.faults.iter().any(|it| it.had_nothing_to_discard() && has_step(it.commanded))
+    data.cluster.faults.iter().any(|it| it.had_nothing_to_discard() && has_step(it.commanded))
 }
 
 /// The `warnings` of `summary.json`.

@@ -5,10 +5,9 @@ mod symptoms;
 mod tests;
 
 use splitbrain_spec::config::remedy::{ActualSettings, Change, Effect, Remedy, Symptom};
+use splitbrain_spec::control::Assignments;
 use splitbrain_support::text::list;
-pub(crate) use symptoms::leader_at;
 
-use crate::judge::checks::CheckResult;
 use crate::run_data::RunData;
 
 /// A documented behaviour that fits a run.
@@ -94,13 +93,13 @@ impl Match {
     }
 
     fn prevents_loss(&self) -> bool {
-        self.remedy.symptom == Some(Symptom::LostWrites)
-            && self.change().is_some_and(|it| it.effect == Effect::Prevents)
+        self.remedy.symptom == Some(Symptom::LostWrites) && self.prevents_symptom()
     }
 
     /// Whether the behaviour also accounts for replicas that stayed different.
     pub fn explains_divergence(&self, run: &RunData) -> bool {
-        let mut faults = run.faults.iter().filter(|it| self.remedy.faults.contains(&it.fault));
+        let mut faults =
+            run.cluster.faults.iter().filter(|it| self.remedy.faults.contains(&it.fault));
         self.remedy.symptom == Some(Symptom::Divergence)
             || faults.any(|it| symptoms::leaves_leader_behind(run, it))
     }
@@ -139,19 +138,30 @@ impl Match {
         Some(format!("`{name}` is `{current}`{origin}{ineffective}; `{proposed}`{with} {gain}."))
     }
 
-    /// The `--set` and `--config` flags of a replay that tries the change. An upgrade has none, nor has a change
-    /// that the user must apply.
-    pub fn flags(&self, run: &RunData) -> Vec<String> {
-        let change = self.change().filter(|it| !it.is_manual && !it.is_upgrade());
-        let Some(change) = change else { return Vec::new() };
+    /// Whether the change rules the symptom out, and does not only bound it.
+    pub fn prevents_symptom(&self) -> bool {
+        self.change().is_some_and(|it| it.effect == Effect::Prevents)
+    }
+
+    /// Those of a replay that tries the change. They are empty for a change that the user must apply.
+    pub fn assignments(&self, run: &RunData) -> Option<Assignments> {
+        let change = self.change()?;
+        let mut assignments = Assignments::default();
+        if change.is_upgrade() || change.is_manual {
+            assignments.version = change.is_upgrade().then(|| change.to.clone());
+            return Some(assignments);
+        }
         // A workload's own setting would override a shared one.
         let member = run.plan.member.as_ref().filter(|_| change.option.is_none());
         let prefix = member.map(|name| format!("{name}.")).unwrap_or_default();
-        let [flag, assignment] = change.flag();
-        let mut flags = vec![flag, format!("{prefix}{assignment}")];
-        flags.extend(self.with.iter().flat_map(|it| ["--set".into(), format!("{prefix}{it}")]));
-        flags.extend(self.changes().skip(1).flat_map(|(_, it)| it.flag()));
-        flags
+        for (position, (_, change)) in self.changes().enumerate() {
+            let list =
+                if change.is_config { &mut assignments.config } else { &mut assignments.set };
+            let prefix = if position == 0 { prefix.as_str() } else { "" };
+            list.push(format!("{prefix}{}={}", change.setting, change.to));
+        }
+        assignments.set.extend(self.with.iter().map(|it| format!("{prefix}{it}")));
+        Some(assignments)
     }
 }
 
@@ -159,9 +169,4 @@ impl RunData {
     pub(crate) fn actual_settings(&self) -> ActualSettings<'_> {
         ActualSettings { target: &self.plan.target, recorded: Some(&self.recorded_settings) }
     }
-}
-
-/// The final reads show a divergence even if no check looks for one.
-pub fn has_diverged(run: &RunData) -> bool {
-    run.replicas_differ() || run.findings.iter().any(CheckResult::shows_divergence)
 }

@@ -4,7 +4,6 @@ pub mod describe;
 pub mod history;
 pub(crate) mod invariants;
 pub(crate) mod key_prefix;
-pub(crate) mod leaders;
 pub(crate) mod long_lists;
 pub(crate) mod message_counts;
 pub mod messages;
@@ -16,4 +15,3 @@ pub mod servers;
 #[cfg(test)]
 mod tests;
 pub(crate) mod topology;
-pub(crate) mod window;

@@ -103,7 +103,7 @@ impl RunData {
                 && it.side(own).is_some_and(|side| it.components[side].len() == 1)
         };
         matches!(self.plan.target.nodes.database(), [only] if only.name == *own)
-            || self.confines_clients() && self.partition_records.iter().any(isolates)
+            || self.confines_clients() && self.cluster.partitions.iter().any(isolates)
     }
 }
 
@@ -119,7 +119,7 @@ mod tests {
     fn run(driver: &str, operation: &str) -> RunData {
         let mut run = synthetic::of_operations(operation, 1);
         run.plan.target.driver = Some(driver.into());
-        run.partition_records.push(synthetic::fault_window(100, 200));
+        run.cluster.partitions.push(synthetic::fault_window(100, 200));
         run
     }
 

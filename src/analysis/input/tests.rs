@@ -19,7 +19,7 @@ fn resolved(mut spec: FaultSpec, mode: Option<&str>) -> Resolved {
 #[test]
 fn partitions_are_read_as_they_are_named() {
     let cut = |shape, mode| resolved(FaultSpec::partition(shape), mode).cut.unwrap();
-    let template = synthetic::consistent().partitions.remove(0);
+    let template = synthetic::consistent().cluster.windows.remove(0);
     let record = |name: &str| Partition { name: name.into(), ..template.clone() };
     let cuts =
         [cut(Shape::IsolatePrimary, None), cut(Shape::IsolateNode("n3".into()), Some("reject"))];

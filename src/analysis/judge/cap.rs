@@ -15,8 +15,10 @@ use splitbrain_store::Ending;
 
 use super::evidence::Gaps;
 use super::failovers;
+use crate::cluster::failovers::leaders;
+use crate::cluster::windows as window;
+use crate::input::history;
 use crate::input::recorded::Recorded;
-use crate::input::{history, window};
 use crate::unknown::{Cause, Doubt, partitions};
 
 /// The verdict, and why it is inconclusive if it is.
@@ -110,15 +112,6 @@ pub fn bypassed(recorded: &Recorded, inputs: &Inputs) -> Vec<Doubt> {
     inputs.partitions.iter().filter_map(sentence).collect()
 }
 
-fn leaders(recorded: &Recorded) -> Vec<(Time, Name)> {
-    recorded
-        .topology
-        .leaders
-        .iter()
-        .filter_map(|it| Some((it.responded, it.leader.clone()?)))
-        .collect()
-}
-
 fn context<'a>(
     recorded: &Recorded,
     bypasses: &'a [Bypass],
@@ -191,7 +184,7 @@ pub fn before_other_faults(
     });
     let inputs = Inputs {
         history: &reading.history,
-        partitions: window::classified(&context.windows, &recorded.faults),
+        partitions: window::classified(&context.cluster.windows, &recorded.faults),
         availability,
         linearizable: linearizable.as_ref(),
         // The final reads come after the other faults, which may be what lost a write.

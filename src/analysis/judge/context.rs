@@ -9,7 +9,6 @@ use splitbrain_checkers::convergence::Convergence;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::history::History;
 use splitbrain_checkers::limits::Limits;
-use splitbrain_checkers::partition::Partition;
 use splitbrain_store::client::ClientRecord;
 use splitbrain_store::exits::Exits;
 use splitbrain_store::node_logs::Logs;
@@ -22,10 +21,8 @@ use super::checks::command::CommandRun;
 use super::checks::durable::Durability;
 use super::checks::{CheckDef, Role, available};
 use super::evidence::Gaps;
-use crate::input::leaders::spans;
+use crate::cluster::ClusterHistory;
 use crate::input::recorded::Recorded;
-use crate::input::topology::Topology;
-use crate::input::window;
 use crate::measure::cluster_health::ClusterOutcome;
 use crate::measure::replicas::{Replicas, Timeline};
 use crate::measure::{recovery, replicas};
@@ -74,8 +71,7 @@ impl Processes {
 pub struct Context<'r> {
     pub recorded: &'r Recorded,
     pub processes: &'r Processes,
-    /// The fault windows, including those of partitions.
-    pub windows: Vec<Partition>,
+    pub cluster: ClusterHistory,
     pub options: Options<'static>,
     pub(crate) gaps: Gaps,
     /// `None` if no check needs it, or if the data type has no replica reads.
@@ -92,21 +88,19 @@ impl<'r> Context<'r> {
         processes: &'r Processes,
         checks: &[&CheckDef],
     ) -> Context<'r> {
-        let Recorded { plan, reading, partitions, faults, .. } = recorded;
-        let windows =
-            window::windows(partitions, faults, plan.target.nodes.topology().selectable());
+        let Recorded { plan, reading, faults, .. } = recorded;
+        let cluster = ClusterHistory::of(recorded);
         let limits = Limits { steps: CHECK_STEPS, ..Limits::default() };
         let needs_replicas =
             checks.iter().any(|def| matches!(def.role, Role::Convergence | Role::Durability));
         let compare = || replicas::compare(plan, &reading.history);
         let mut replicas = (needs_replicas && !reading.has_gaps()).then(compare).flatten();
-        let Topology { leaders, shard_leaders, .. } = &recorded.topology;
-        let leaders = spans(if shard_leaders.is_empty() { leaders } else { shard_leaders });
-        let timeline = Timeline { windows: &windows, faults, leaders };
+        let timeline =
+            Timeline { windows: &cluster.windows, faults, leaders: cluster.all_claims() };
         let assessment = replicas
             .as_mut()
             .map(|it| Replicas::of(plan, &reading.history, &timeline, &processes.exits, it));
-        let availability = available::measure(recorded, &windows);
+        let availability = available::measure(recorded, &cluster.windows);
         Context {
             recorded,
             processes,
@@ -115,9 +109,9 @@ impl<'r> Context<'r> {
             replicas,
             assessment,
             durability: OnceLock::new(),
-            prefix: cap::Prefix::of(recorded, &windows, &availability.0),
+            prefix: cap::Prefix::of(recorded, &cluster.windows, &availability.0),
             availability,
-            windows,
+            cluster,
         }
     }
 

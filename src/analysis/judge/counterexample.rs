@@ -97,7 +97,7 @@ mod tests {
             format: Format::JsonLines,
             clock: Clock::default(),
         };
-        let mut cut = synthetic::stale_reads().partitions.remove(0);
+        let mut cut = synthetic::stale_reads().cluster.windows.remove(0);
         (cut.began, cut.heal_commanded) = (Time(100), Time(200));
         let options = Options { limits: Limits::default(), ..Options::default() };
         let checker: &Checker = &register::CAS_REGISTER;

@@ -190,8 +190,9 @@ pub fn missing(data: &RunData) -> Vec<Reason> {
     let faults = data.unverified_faults().filter(|_| requires(Evidence::VerifiedFaults));
     let faults = faults.map(|why| reason(Source::Fault, "faults", why));
     // An early end already explains a lack of operations.
-    let work = || missing_work(&data.checks, &data.plan.workload, &data.history, &data.faults);
-    let (all, first) = (&data.history.operations, data.partitions.first());
+    let work =
+        || missing_work(&data.checks, &data.plan.workload, &data.history, &data.cluster.faults);
+    let (all, first) = (&data.history.operations, data.cluster.windows.first());
     let healthy =
         &all[..all.partition_point(|it| first.is_none_or(|fault| it.invoke < fault.commanded))];
     let is_busy = first.and_then(|fault| fault.pulse).is_some_and(|it| it.is_busy());
@@ -216,7 +217,7 @@ pub fn missing(data: &RunData) -> Vec<Reason> {
 /// A function of `code` that mostly raises an exception, such as a `release` that leaves its lock held.
 fn untested_function(data: &RunData) -> Option<Doubt> {
     data.plan.workload.code()?;
-    let all = exceptions::all(&data.history.operations, &data.partitions);
+    let all = exceptions::all(&data.history.operations, &data.cluster.windows);
     // A few exceptions of a short run may be refusals.
     let counts = |it: &&Exceptions| {
         it.are_many() || !can_be_refused(data.plan.workload.data_type, &it.first.f)

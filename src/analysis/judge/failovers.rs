@@ -2,14 +2,14 @@
 //!
 //! `leaders` are the samples of the leader, in any order.
 
-use splitbrain_checkers::availability::Class;
-use splitbrain_checkers::history::{Name, Operation, Outcome, Time};
+use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::{Bypass, Failover};
 use splitbrain_spec::config::recorded::RecordedSettings;
 use splitbrain_spec::config::value;
 use splitbrain_support::text;
 
+use crate::cluster::failovers::{has_failover, has_successor, isolated_leader};
 use crate::input::recorded::Recorded;
 use crate::unknown::{Cause, Doubt};
 
@@ -55,7 +55,8 @@ fn unreplaced_leader(recorded: &Recorded, leaders: &[(Time, Name)]) -> Option<St
     }
     let wait = plan.failover_wait(&recorded.settings);
     let mut long = partitions.iter().filter(|it| it.heal_commanded.since(it.began) >= wait);
-    let leader = long.find_map(|it| isolated_leader(it, leaders))?;
+    let leader =
+        long.find_map(|it| isolated_leader(it, leaders, &plan.target.topology().voters()))?;
     Some(format!("the leader {leader}, which was isolated for {} s", wait.as_secs()))
 }
 
@@ -82,43 +83,9 @@ pub fn unsettled(
     bypasses.iter().filter(is_open).cloned().collect()
 }
 
-fn previous_leader<'a>(partition: &Partition, leaders: &'a [(Time, Name)]) -> Option<&'a Name> {
-    leaders.iter().filter(|(time, _)| *time <= partition.began).max().map(|(_, node)| node)
-}
-
-/// The leader, unless its side has most of the nodes.
-fn isolated_leader<'a>(partition: &Partition, leaders: &'a [(Time, Name)]) -> Option<&'a Name> {
-    let leader = previous_leader(partition, leaders)?;
-    let own = partition.components[partition.side(leader)?].len();
-    (2 * own <= partition.components.iter().flatten().count()).then_some(leader)
-}
-
-/// Whether a node on another side than the leader's led before the heal. A write there does not count, because
-/// a bypass may have carried it to the old leader.
-fn has_successor(partition: &Partition, leaders: &[(Time, Name)]) -> bool {
-    let Some(leader) = previous_leader(partition, leaders) else { return false };
-    let during = partition.began..partition.heal_commanded;
-    let mut samples = leaders.iter().filter(|(time, _)| during.contains(time));
-    samples.any(|(_, node)| partition.side(node) != partition.side(leader))
-}
-
-/// Whether another node than the previous leader led before the heal.
-fn has_failover(partition: &Partition, leaders: &[(Time, Name)], operations: &[Operation]) -> bool {
-    let Some(leader) = previous_leader(partition, leaders) else { return false };
-    let during = partition.began..partition.heal_commanded;
-    // With two leaders, the samples may show only the old one.
-    let is_written_elsewhere = |it: &Operation| {
-        (it.class(), it.outcome) == (Some(Class::Write), Outcome::Ok)
-            && during.contains(&it.invoke)
-            && it.complete.is_some_and(|time| during.contains(&time))
-            && it.node.as_ref().is_some_and(|node| partition.side(node) != partition.side(leader))
-    };
-    leaders.iter().any(|(time, node)| during.contains(time) && node != leader)
-        || operations.iter().any(is_written_elsewhere)
-}
-
 #[cfg(test)]
 mod tests {
+    use splitbrain_checkers::history::Operation;
     use splitbrain_checkers::notation;
     use splitbrain_checkers::partition::Proof;
     use splitbrain_spec::config::recorded::ServerSetting;
@@ -181,7 +148,9 @@ mod tests {
     fn a_leader_with_most_nodes_is_not_isolated() {
         let mut partition = partition();
         partition.components[1].push("coordinator".into());
-        let is_isolated = |leader| isolated_leader(&partition, &samples(&[(5, leader)])).is_some();
+        let voters = partition.components.concat();
+        let is_isolated =
+            |leader| isolated_leader(&partition, &samples(&[(5, leader)]), &voters).is_some();
         assert_eq!(["a", "b"].map(is_isolated), [true, false]);
     }
 

@@ -5,7 +5,6 @@ use splitbrain_checkers::checker::Options;
 use splitbrain_checkers::convergence::Convergence;
 use splitbrain_checkers::finding::Finding;
 use splitbrain_checkers::ladder::{Model, Standing};
-use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::{Inputs, Verdict};
 use splitbrain_workload::final_reads::settle_start;
 
@@ -25,7 +24,7 @@ use crate::unknown::{Cause, Doubt};
 pub(crate) struct Judged {
     /// Why the recording is not the whole run, if it is not.
     pub incomplete: Option<Doubt>,
-    pub windows: Vec<Partition>,
+    pub cluster: crate::cluster::ClusterHistory,
     pub checks: Vec<&'static CheckDef>,
     pub findings: Vec<CheckResult>,
     pub availability: Availability,
@@ -65,7 +64,8 @@ pub(crate) fn judge(mut context: Context<'_>, checks: Vec<&'static CheckDef>) ->
         convergence: replicas.map(|(replicas, _)| replicas).zip(convergent.as_ref()),
     };
     let (mut verdict, mut verdict_cause) = cap::verdict(recorded, &inputs, gaps);
-    let mut fault_stats = fault_stats::measure(recorded, &context.windows, inputs.availability);
+    let mut fault_stats =
+        fault_stats::measure(recorded, &context.cluster.windows, inputs.availability);
     let unverified = [
         unverified::unverified(recorded, &verdict, &mut fault_stats),
         cap::bypassed(recorded, &inputs),
@@ -97,7 +97,7 @@ pub(crate) fn judge(mut context: Context<'_>, checks: Vec<&'static CheckDef>) ->
         ),
         durability,
         incomplete: context.gaps.incomplete,
-        windows: context.windows,
+        cluster: context.cluster,
         availability: context.availability.0,
         replicas: assessment,
         convergence: context.replicas.map(|(replicas, _)| replicas),

@@ -1,4 +1,4 @@
-//! The third stage: does the run pass? Nothing here reads an explanation.
+//! The fourth stage: does the run pass? Nothing here reads an explanation.
 
 pub(crate) mod cap;
 pub mod checks;

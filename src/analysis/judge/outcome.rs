@@ -13,7 +13,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use allowances::Allowances;
-pub use cause::{FailureCause, Party};
+pub use cause::{ExperimentRow, FailureCause, Party};
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::verdict::Kind;
 use splitbrain_spec::workload::expect;
@@ -315,7 +315,7 @@ pub(crate) fn measures_cap(data: &RunData) -> bool {
     let topology = data.plan.target.nodes.topology();
     data.is_classified()
         && data.plan.workload.wants_cap_verdict()
-        && data.partitions.iter().any(|partition| topology.splits_database(&partition.cut))
+        && data.cluster.windows.iter().any(|partition| topology.splits_database(&partition.cut))
 }
 
 /// Why `splitbrain cost` has no result.

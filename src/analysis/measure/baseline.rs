@@ -124,7 +124,7 @@ impl Baseline<'_> {
 /// The baseline of a run; all of its client operations if it had no fault. It begins once the rate has been
 /// lowered, and ends at a load spike, which may cause errors as a fault does.
 pub fn of(data: &RunData) -> Baseline<'_> {
-    let faults = data.partitions.iter().map(|window| window.commanded);
+    let faults = data.cluster.windows.iter().map(|window| window.commanded);
     let settle = data.phases.iter().filter(|phase| phase.name == "settle").map(|phase| phase.from);
     until(&data.plan, &data.history, faults.chain(settle).min().unwrap_or(Time::MAX))
 }
@@ -151,7 +151,7 @@ pub fn lasting_errors(data: &RunData) -> Option<String> {
     let last = data.phases.iter().rfind(|phase| phase.name != "settle")?;
     if data.plan.decisions.awaits_evidence
         || !last.is_healthy()
-        || data.partitions.is_empty()
+        || data.cluster.windows.is_empty()
         || of(data).warning(&data.plan).is_some()
     {
         return None;

@@ -17,8 +17,8 @@ use splitbrain_checkers::history::{History, Name, Operation, Outcome, Time};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_faults::FaultRecord;
 
+use crate::cluster::windows::serving;
 use crate::input::periods::Periods;
-use crate::input::window::serving;
 use crate::run_data::RunData;
 
 /// The minimum length of an outage, as in the availability checker.
@@ -149,7 +149,8 @@ impl RunData {
     }
 
     pub(crate) fn service(&self) -> Service<'_> {
-        let RunData { history, partitions, faults, availability, .. } = self;
+        let RunData { history, availability, .. } = self;
+        let crate::ClusterHistory { windows: partitions, faults, .. } = &self.cluster;
         Service { history, windows: partitions, faults, availability }
     }
 }

@@ -151,7 +151,7 @@ mod tests {
     #[test]
     fn exceptions_that_begin_after_a_heal_are_not_said_to_need_no_fault() {
         let history = calls(&["", "raised OSError", "", "", "raised InterfaceError"]);
-        let mut fault = crate::synthetic::stale_reads().partitions.remove(0);
+        let mut fault = crate::synthetic::stale_reads().cluster.windows.remove(0);
         (fault.commanded, fault.heal_commanded, fault.healed) =
             (Time(500_000), Time(2_500_000), None);
         let found = Vec::from_iter(all(&history, &[fault]).iter().map(Exceptions::describe));

@@ -12,8 +12,8 @@ use splitbrain_faults::kinds::partition::PARTITION;
 use splitbrain_support::text;
 
 use super::downtime::{Estimate, Service};
+use crate::cluster::windows::{Episodes, faults_of};
 use crate::input::recorded::Recorded;
-use crate::input::window::{Episodes, faults_of};
 
 /// A fault, or several that overlap. Its number in messages is its position, counted from 1.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

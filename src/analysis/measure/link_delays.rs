@@ -21,12 +21,12 @@ pub(crate) fn baseline(data: &RunData) -> Duration {
 pub(crate) fn link_excesses(data: &RunData) -> impl Iterator<Item = (Range<Time>, Duration)> {
     let baseline = baseline(data);
     let of_fault = move |fault: &FaultRecord| {
-        let requested = requested(fault, &data.faults)? + baseline;
+        let requested = requested(fault, &data.cluster.faults)? + baseline;
         Some((fault.began..fault.healed, fault.one_way_at_most?.checked_sub(requested)?))
     };
     let network = network_delay(data).and_then(|measured| measured.checked_sub(baseline));
     let network = network.map(|excess| (Time(0)..data.history.end, excess));
-    data.faults.iter().filter_map(of_fault).chain(network)
+    data.cluster.faults.iter().filter_map(of_fault).chain(network)
 }
 
 /// Link faults add to the measured delay, and have their own test.

@@ -10,7 +10,7 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::response::Response;
 
 use super::seconds;
-use crate::input::window::{faults_of, invoked_in};
+use crate::cluster::windows::{faults_of, invoked_in};
 use crate::run_data::RunData;
 
 /// The operations that were invoked in a window that had only link faults.
@@ -39,14 +39,15 @@ pub struct Requests {
 
 pub(crate) fn measure(run: &RunData) -> Vec<LinkFault> {
     let has_only_links = |window: &Partition| {
-        let mut faults = faults_of(&run.faults, window).peekable();
+        let mut faults = faults_of(&run.cluster.faults, window).peekable();
         window.cut.is_empty() && faults.peek().is_some() && faults.all(|it| it.fault == "link")
     };
-    let windows = Vec::from_iter(run.partitions.iter().zip(1..).filter(|it| has_only_links(it.0)));
+    let windows =
+        Vec::from_iter(run.cluster.windows.iter().zip(1..).filter(|it| has_only_links(it.0)));
     if windows.is_empty() {
         return Vec::new();
     }
-    let rule = ServiceRule::new(&run.history.operations, &run.partitions);
+    let rule = ServiceRule::new(&run.history.operations, &run.cluster.windows);
     let of_window = |(window, fault)| {
         let [reads, writes] = [Class::Read, Class::Write].map(|class| {
             let own =

@@ -1,4 +1,4 @@
-//! The second stage: what do the records show, whatever was expected?
+//! The third stage: what do the records show, whatever was expected?
 
 pub mod baseline;
 pub(crate) mod cluster_health;
@@ -20,5 +20,4 @@ pub(crate) mod seconds;
 pub(crate) mod side_downtime;
 pub(crate) mod sparkline;
 pub(crate) mod stale;
-pub mod succession;
 pub(crate) mod visibility;

@@ -28,7 +28,7 @@ pub struct Region {
 /// The fault that put the nodes into regions, the first if there were several.
 fn placed<'a>(data: &'a RunData) -> Option<(&'a FaultRecord, Regions)> {
     let placed = |fault: &'a FaultRecord| Some((fault, Regions::read(&fault.options).ok()?));
-    data.faults.iter().filter_map(placed).find(|(_, regions)| !regions.is_empty())
+    data.cluster.faults.iter().filter_map(placed).find(|(_, regions)| !regions.is_empty())
 }
 
 /// Where the distances between the regions come from, in a few words; nothing if the run had no regions.

@@ -27,17 +27,19 @@ pub fn worst(run: &RunData) -> Option<SideDowntime<'_>> {
     if !target.is_attached() || run.plan.workload.clients == 0 {
         return None;
     }
-    let (applications, voters) = (applications(target), target.topology().voters());
+    let applications = applications(target);
     let mut measurements = Measurements { run, by_nodes: BTreeMap::new() };
     let mut down = Vec::new();
-    let partitions = run.partitions.iter().enumerate().filter(|(_, it)| !it.cut.is_empty());
+    let partitions = run.cluster.windows.iter().enumerate().filter(|(_, it)| !it.cut.is_empty());
     for (fault, partition) in partitions {
         for side in &partition.components {
             let mut own = applications.clone();
             own.retain(|it| side.contains(&it.name));
-            let votes = voters.iter().filter(|it| side.contains(it)).count();
-            let is_measured =
-                if applications.is_empty() { 2 * votes > voters.len() } else { !own.is_empty() };
+            let is_measured = if applications.is_empty() {
+                run.cluster.has_majority(side)
+            } else {
+                !own.is_empty()
+            };
             if is_measured && let Some(writes) = measurements.writes(fault, side) {
                 down.push(SideDowntime { applications: own, fault, writes });
             }
@@ -57,7 +59,7 @@ impl Measurements<'_> {
     fn writes(&mut self, fault: usize, side: &[Name]) -> Option<Downtime> {
         let run = self.run;
         if !run.plan.target.nodes.serving().iter().any(|it| side.contains(it)) {
-            return without_a_server(&run.partitions[fault]);
+            return without_a_server(&run.cluster.windows[fault]);
         }
         let mut nodes = run.availability.nodes.clone();
         nodes.retain(|it| side.contains(it));

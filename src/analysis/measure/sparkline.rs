@@ -57,8 +57,8 @@ pub fn course(data: &RunData) -> Course {
     let to = clients().map(|phase| phase.to).max().unwrap_or(data.history.end);
     let width = (to.since(from).as_nanos() as f64 / SLICES as f64).max(1.0);
     let slice = |at: Time| at.since(from).as_nanos() as f64 / width;
-    let cuts = data.partitions.iter().map(|cut| (slice(cut.began), slice(cut.heal_commanded)));
-    let rule = ServiceRule::new(&data.history.operations, &data.partitions);
+    let cuts = data.cluster.windows.iter().map(|cut| (slice(cut.began), slice(cut.heal_commanded)));
+    let rule = ServiceRule::new(&data.history.operations, &data.cluster.windows);
     let lane = |&class: &Class| {
         let due = data.history.operations.iter().filter(|operation| {
             operation.class() == Some(class) && (from..to).contains(&operation.due())
@@ -116,7 +116,7 @@ mod tests {
     fn reads_go_on_everywhere_and_writes_on_one_side_only() {
         let data = synthetic::stale_reads();
         let course = course(&data);
-        assert_eq!(course.cuts.len(), data.partitions.len());
+        assert_eq!(course.cuts.len(), data.cluster.windows.len());
         let lane = |class| course.lanes.iter().find(|lane| lane.class == class).expect("a lane");
         let during = |Shares(values): &Shares| {
             let (from, to) = course.cuts[0];

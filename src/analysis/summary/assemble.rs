@@ -11,12 +11,12 @@ use splitbrain_store::RunFolder;
 use splitbrain_support::text;
 
 use super::wall_clock;
+use crate::cluster::windows as window;
 use crate::explain::fault_effects;
 use crate::input::history::Promises;
 use crate::input::messages::verdict_reason;
 use crate::input::recorded::Recorded;
 use crate::input::requests::Requests;
-use crate::input::window;
 use crate::judge::checks::Role;
 use crate::judge::findings::Judged;
 use crate::judge::limits::{Held, LimitView};
@@ -51,10 +51,8 @@ pub fn run_data(
         phases: phases(&history),
         measurements: Measurements::read(folder, &history, recorded.topology),
         history,
-        partitions: judged.windows,
-        partition_records: recorded.partitions,
+        cluster: judged.cluster,
         triggers: triggers::notes(&recorded.triggers),
-        faults: recorded.faults,
         links: recorded.links,
         checks: judged.checks,
         findings: judged.findings,
@@ -228,7 +226,7 @@ fn verdict(
     let stale = how_stale(recorded, judged);
     let subject = subject(scope, &recorded.plan);
     let workload = &recorded.plan.workload;
-    let is_classified = !window::classified(&judged.windows, &recorded.faults).is_empty();
+    let is_classified = !window::classified(&judged.cluster.windows, &recorded.faults).is_empty();
     let reason = match recorded.partitions.is_empty() {
         _ if is_classified || recorded.faults.is_empty() => verdict_reason(&verdict.sentence),
         true => match recorded.faults.iter().any(|fault| fault.fault == PARTITION.name) {
@@ -248,7 +246,12 @@ fn verdict(
             let convergence = judged.convergence.as_ref().zip(judged.finding(Role::Convergence));
             (
                 String::new(),
-                fault_effects::told(faults, &judged.windows, &judged.availability, convergence),
+                fault_effects::told(
+                    faults,
+                    &judged.cluster.windows,
+                    &judged.availability,
+                    convergence,
+                ),
             )
         }
     };

@@ -1,4 +1,4 @@
-//! The way of one workload through the five stages.
+//! The way of one workload through the six stages.
 
 use splitbrain_spec::RunSpec;
 use splitbrain_store::RunFolder;

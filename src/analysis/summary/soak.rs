@@ -351,18 +351,19 @@ mod tests {
     #[test]
     fn the_latency_of_a_round_leaves_out_the_recovery_from_a_fault() {
         let (mut data, second) = (synthetic::consistent(), Duration::from_secs(1));
-        let healed = data.partitions[0].heal_commanded;
+        let healed = data.cluster.windows[0].heal_commanded;
         for operation in &mut data.history.operations {
             let is_slow = (healed..healed + second).contains(&operation.invoke);
             let latency = Duration::from_millis(if is_slow { 500 } else { 1 });
             operation.complete = Some(operation.invoke + latency);
         }
         let (nodes, settings) = (&data.availability.nodes, &availability::Settings::default());
-        data.availability = availability::check(&data.history, &data.partitions, nodes, settings).0;
+        data.availability =
+            availability::check(&data.history, &data.cluster.windows, nodes, settings).0;
         for (time, slowest) in [(Duration::ZERO, 500), (second, 1)] {
             let recovery = Some(Elapsed { time, is_lower_bound: false });
             data.fault_stats =
-                vec![FaultStats { recovery, ..FaultStats::default() }; data.partitions.len()];
+                vec![FaultStats { recovery, ..FaultStats::default() }; data.cluster.windows.len()];
             assert_eq!(healthy_latencies(&data).max(), Some(Duration::from_millis(slowest)));
         }
     }

@@ -20,9 +20,9 @@ pub fn run(millisecond: u64, status: CommandStatus) -> RunData {
         may_be_idle: false,
         has_schedule: true,
         is_sole_client: false,
-        fault_starts: data.partitions.iter().map(|window| window.began).collect(),
+        fault_starts: data.cluster.windows.iter().map(|window| window.began).collect(),
     };
-    data.findings.push(command.check(&data.partitions));
+    data.findings.push(command.check(&data.cluster.windows));
     data.plan.command = Some(command.command.clone());
     data.diagnosis.command = Some(command);
     super::decided(data)

@@ -11,7 +11,6 @@ use splitbrain_analysis::explain::story::Pattern;
 use splitbrain_analysis::judge::checks::ModelKind;
 use splitbrain_analysis::judge::checks::convergent::lost_updates;
 use splitbrain_analysis::measure::downtime::Estimate;
-use splitbrain_analysis::measure::succession::Succession;
 use splitbrain_analysis::{
     CheckResult, ClientFailure, FailureCause, Held, Outcome, Reason, Role, RunData, ServerFailure,
     Source, Status, faults_of, notes, reasons_if, unknown,
@@ -272,7 +271,7 @@ impl ScheduleResult {
         score.effort.episodes = score.effort.episodes.saturating_sub(untested);
         let command_end = data.diagnosis.command.as_ref().and_then(|command| command.ended());
         let command_exited_early =
-            command_end.zip(data.partitions.last()).is_some_and(|(end, last)| {
+            command_end.zip(data.cluster.windows.last()).is_some_and(|(end, last)| {
                 end.status == CommandStatus::Code(0) && end.time < last.began
             });
         // A limit is the user's expectation. It says nothing on whether the schedule was tested.
@@ -434,8 +433,8 @@ fn is_moot(data: &RunData, reason: &Reason) -> bool {
 /// unless this explains every unverified fault and another episode was verified.
 fn refused_episodes(data: &RunData) -> usize {
     let writes = data.outages().cluster(Class::Write);
-    let episodes = data.partitions.iter().zip(writes).map(|(window, downtime)| {
-        let mut faults = faults_of(&data.faults, window);
+    let episodes = data.cluster.windows.iter().zip(writes).map(|(window, downtime)| {
+        let mut faults = faults_of(&data.cluster.faults, window);
         let is_refused = faults.any(|it| it.fault == "admin" && it.unverified().is_some());
         (is_refused, 2 * downtime.total >= window.heal_commanded.since(window.began))
     });
@@ -444,7 +443,7 @@ fn refused_episodes(data: &RunData) -> usize {
 
 /// Many services keep no data, or send little. Zero unless that explains every unverified fault.
 fn moot_episodes(data: &RunData, is_moot: fn(&FaultRecord) -> bool) -> usize {
-    let moot = data.faults.iter().filter(|fault| is_moot(fault)).count();
+    let moot = data.cluster.faults.iter().filter(|fault| is_moot(fault)).count();
     if moot == data.unverified.len() { moot } else { 0 }
 }
 
@@ -521,7 +520,7 @@ fn score(data: &RunData, outcome: &Outcome) -> Score {
     let outages = downtimes.iter().filter(|((fault, _), _)| fault.is_some()).map(|(_, it)| {
         Outage { milliseconds: it.total().as_millis() as u64, is_lower_bound: it.is_ongoing() }
     });
-    let succession = Succession::of(data);
+    let succession = data.succession();
     let planned = data.plan.workload.phases.iter().filter(|phase| phase.is_fault()).count();
     let operations = data.history.operations.iter();
     Score {
@@ -533,7 +532,7 @@ fn score(data: &RunData, outcome: &Outcome) -> Score {
         longest_outage: outages.max(),
         effort: Effort {
             // A rolling fault has a window for each node.
-            episodes: planned.min(data.partitions.len()),
+            episodes: planned.min(data.cluster.windows.len()),
             leader_changes: succession.first.is_some().then(|| succession.changes().count()),
             operations: operations.filter(|it| it.answered() && Class::of(&it.f).is_some()).count(),
         },

@@ -271,7 +271,7 @@ fn an_audit_that_tested_nothing_does_not_pass() {
 
 #[test]
 fn every_output_says_that_the_leader_was_unknown() {
-    let mut rotated = result("late-packets", changed(|data| data.measurements.leaders.clear()));
+    let mut rotated = result("late-packets", changed(|data| data.cluster.samples.clear()));
     rotated.run.as_mut().unwrap().leader_unknown = true;
     let card = Scorecard::new(Subject::default(), vec![rotated], 9);
     let wide = Screen { columns: 200, ..Screen::PLAIN };

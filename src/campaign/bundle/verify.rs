@@ -94,7 +94,7 @@ impl Verification {
         }
         for run in play("bundle", &[])?.into_iter().filter_map(|run| run.directory) {
             let failures = Failure::of_run(&RunFolder::open(&directory.join(run))?)?;
-            let has_recurred = failures.iter().any(|it| is_repeated(failure, it));
+            let has_recurred = failures.iter().any(|it| failure.recurs_as(it));
             result.rate.record(has_recurred);
             if let Some(other) = failures.first().filter(|_| !has_recurred) {
                 say(format!(
@@ -127,10 +127,4 @@ impl Verification {
             self.rate.advice()
         )
     }
-}
-
-/// A command that lacks a file may exit with the same code as for its failed assertion.
-fn is_repeated<'f>(original: &'f Failure, other: &'f Failure) -> bool {
-    let kind = |failure: &'f Failure| failure.command.as_ref()?.error_kind();
-    original.is_repeated_by(other) && kind(original) == kind(other)
 }

@@ -25,6 +25,7 @@
 //! final reads.
 
 mod assessment;
+mod cause;
 mod clusters;
 mod collect;
 mod coverage;

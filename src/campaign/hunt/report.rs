@@ -40,7 +40,7 @@ pub struct Finding<'a> {
     file: PathBuf,
     command: String,
     /// The run that failed with it, and its directory; `None` if it has been removed.
-    run: Option<(RunData, PathBuf)>,
+    pub(super) run: Option<(RunData, PathBuf)>,
 }
 
 #[derive(Template)]
@@ -229,7 +229,11 @@ fn outlook(asked: &Asked, findings: &[Finding<'_>], coverage: &Coverage) -> (&'s
     let mut runs = findings.iter().filter_map(|it| it.run.as_ref());
     let has_stale_reads = runs.any(|(data, _)| {
         !data.plan.workload.may_violate_linearizability()
-            && data.outcome.cause.as_ref().is_some_and(|it| it.party == Party::Store)
+            && data
+                .outcome
+                .cause
+                .as_ref()
+                .is_some_and(|it| matches!(it.party, Party::Store | Party::Undetermined))
             && writers_without_majority(data).is_empty()
             && data.findings.iter().all(|it| it.lost_writes == 0)
             && data.diagnosis.violations.iter().any(|it| it.kind == ViolationKind::StaleRead)

@@ -18,6 +18,7 @@ use splitbrain_support::screen::say;
 use splitbrain_support::text;
 
 use super::assessment::{doubt, has_written, undecided_exit, was_overloaded};
+use super::cause::explain_first_finding;
 use super::clusters::Clusters;
 use super::ending::finish;
 use super::findings::{Finding, Findings, failures};
@@ -116,6 +117,9 @@ impl Search<'_> {
             record.searched = Some(self.searched(&tally, stop.is_some()));
         }
         findings.store(record)?;
+        if let Err(error) = explain_first_finding(self.controls, self.asked) {
+            say(format!("splitbrain: cannot explain the finding: {error}"));
+        }
         match stop {
             Some(Stop::Error(error)) if findings.is_empty() => {
                 say(format!("splitbrain: {error}"));

@@ -26,6 +26,9 @@ pub(crate) struct RunArgs {
     /// Also estimate the yearly downtime caused by N such partitions
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub cuts_per_year: Option<u32>,
+    /// If the run fails, find its cause as `splitbrain explain` does
+    #[arg(long, conflicts_with = "soak")]
+    pub explain: bool,
     /// Print the result as JSON
     #[arg(long)]
     pub json: bool,

@@ -10,6 +10,7 @@ pub(super) mod cost;
 pub(super) mod demo;
 pub(super) mod doctor;
 pub(super) mod driver_test;
+pub(super) mod explain;
 pub(super) mod heal;
 pub(super) mod hunt;
 pub(super) mod init;

@@ -27,13 +27,15 @@ use splitbrain_support::exit::{ENDED_AT_ONCE, Exit};
 use splitbrain_support::heartbeat::analysing;
 use splitbrain_support::screen::{self, Detail, Screen};
 
+use super::explain::{Permission, explain};
 use super::{harness_error, refuse, unwritable};
-use crate::cli::RunArgs;
+use crate::cli::options::DirectoryOption;
 use crate::cli::prepare::consent::Faults;
 use crate::cli::prepare::loading::{
     Planned, faults_possible, planned_with, programs_present, registry, request,
 };
 use crate::cli::prepare::{command, consent, discover, images, replay, variation};
+use crate::cli::{RunArgs, RunOptions};
 
 /// Where a run keeps its results, and how it prints them.
 pub(super) struct RunSettings<'a> {
@@ -74,7 +76,8 @@ impl<'a> RunSettings<'a> {
 pub(crate) fn execute(arguments: &RunArgs, verbose: u8) -> Exit {
     let settings = &RunSettings::of(arguments, verbose);
     let original = variation::original(&arguments.plan.workload);
-    let (exit, directory) = match test(arguments, settings) {
+    let (exit, directory) = match test(arguments, settings).and_then(|it| explained(it, arguments))
+    {
         Ok(it) => (say(settings, &it), it.result.directory),
         Err(exit) => return exit,
     };
@@ -82,6 +85,29 @@ pub(crate) fn execute(arguments: &RunArgs, verbose: u8) -> Exit {
         variation::compare_with(&original, &directory, &arguments.results, arguments.json);
     }
     exit
+}
+
+/// The conclusion after the experiments of `--explain`.
+fn explained(conclusion: Conclusion, arguments: &RunArgs) -> Result<Conclusion, Exit> {
+    if !arguments.explain || conclusion.exit() != Exit::Invalid {
+        return Ok(conclusion);
+    }
+    screen::inform(format!("the run failed: {}", conclusion.result.outcome.headline));
+    // The user has just asked for these commands, so the stored ones may run.
+    let plan = &conclusion.workloads.worst().plan;
+    let command = plan.command.iter().flat_map(|it| [&it.program].into_iter().chain(&it.arguments));
+    let options = RunOptions {
+        allow_shell: true,
+        command: command.cloned().collect(),
+        directory: DirectoryOption {
+            command_dir: plan.command.as_ref().and_then(|it| it.directory.clone()),
+        },
+        ..RunOptions::default()
+    };
+    let consent = plan.request.overrides.consent;
+    let permission = Permission { options, consent, yes: arguments.yes, budget: None };
+    // The failure stands, even if it cannot be explained.
+    Ok(explain(&conclusion.result.directory, &permission).unwrap_or(conclusion))
 }
 
 /// Plans, records and judges the run. On `Err`, the cause has been printed to standard error.

@@ -17,6 +17,7 @@ Usage: splitbrain <COMMAND>
   run      Run a workload against a target, inject faults and check the history
   plan     Validate a workload, and show what it does and when it passes
   report   Check a recorded run again, and open its report
+  explain  Find the cause of a failed run by experiment
   check    Check a history from Jepsen, Elle, Porcupine or your own tests
   init     Write the files to test your own system
   hunt     Search for faults that break it

@@ -4,6 +4,7 @@ mod adapt;
 mod alternatives;
 mod changes;
 mod command;
+pub mod control;
 mod extension;
 mod files;
 mod input;

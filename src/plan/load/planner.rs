@@ -64,7 +64,11 @@ impl Planner {
         Ok(input)
     }
 
-    fn load(&self, request: &RunRequest, purpose: Purpose) -> Result<Vec<Loaded>, Mistakes> {
+    pub(super) fn load(
+        &self,
+        request: &RunRequest,
+        purpose: Purpose,
+    ) -> Result<Vec<Loaded>, Mistakes> {
         load_each(request, &self.registry, &purpose, &self.cache)
     }
 }

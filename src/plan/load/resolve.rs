@@ -93,6 +93,7 @@ pub fn resolve(
     plan.decisions.title = title;
     plan.decisions.known_failure = known_failure.unwrap_or_default();
     plan.decisions.short_partition = partition_length::shortfall(&plan);
+    plan.decisions.predictions = crate::rules::warnings::predictions(&plan);
     plan.decisions.changes =
         changes.into_iter().chain(original.iter().flat_map(|it| it.compare(&plan))).collect();
     plan.decisions.changes.extend(recipe.config_changes(&plan.target));

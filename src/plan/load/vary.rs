@@ -112,6 +112,7 @@ fn adopt_workload(workload: &mut WorkloadSpec, fresh: &WorkloadSpec) {
 
 fn adopt_decisions(decisions: &mut Decisions, fresh: &Decisions) {
     decisions.promised_isolation = fresh.promised_isolation;
+    decisions.predictions.clone_from(&fresh.predictions);
     // The lengths of the partitions are the recorded ones, so only its directory reproduces the run.
     decisions.has_new_criteria = true;
     for note in &fresh.changes {

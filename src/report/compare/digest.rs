@@ -1,7 +1,6 @@
 //! The part of a comparison that fits one screen: what was changed, and what that gained and cost.
 
 use splitbrain_analysis::explain::metrics::{Latency, Metrics};
-use splitbrain_analysis::explain::remedy::has_diverged;
 use splitbrain_analysis::{Role, RunData};
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::verdict::Kind;
@@ -125,14 +124,14 @@ fn results(runs: [&RunData; 2], comparison: &Comparison) -> Vec<Row> {
 /// Only if a run diverged. Its loss is then unknown, so no other row shows what the other run gained.
 fn divergence(runs: [&RunData; 2]) -> Option<Row> {
     let state = |run: &RunData| match run.replicas.as_ref().and_then(|it| it.answers.agree) {
-        _ if has_diverged(run) => "diverged",
+        _ if run.has_diverged() => "diverged",
         Some(true) => "converged",
         _ => NOT_KNOWN,
     };
     let values = runs.map(|it| state(it).to_string());
     let differs = values[0] != values[1];
     let row = Row { group: Group::Figure, name: "replicas".into(), values, differs };
-    runs.into_iter().any(has_diverged).then_some(row)
+    runs.into_iter().any(RunData::has_diverged).then_some(row)
 }
 
 fn downtime(runs: &[Metrics; 2], class: Class, name: &str) -> Option<Row> {

@@ -133,7 +133,7 @@ fn phases(workload: &WorkloadSpec, cluster: &[Name]) -> String {
 /// A replay plans each partition for as long as it lasted, which is no change of the phases.
 fn replays_phases(original: &RunData, replay: &RunData) -> bool {
     let mut plan = original.plan.clone();
-    repeat_recorded(&mut plan, &original.partition_records);
+    repeat_recorded(&mut plan, &original.cluster.partitions);
     let text = |it: &RunSpec| phases(&it.workload, &it.target.nodes.all_names());
     text(&plan) == text(&replay.plan)
 }
@@ -157,7 +157,7 @@ impl Inputs {
         scope.settings.iter().for_each(|(name, value)| inputs.add(Source::Target, name, value));
         scope.sysctl.iter().for_each(|(name, value)| inputs.add(Source::Run, name, value));
         inputs.add_spec(&run.plan);
-        inputs.add(Source::Run, CUTS, names(&run.partitions));
+        inputs.add(Source::Run, CUTS, names(&run.cluster.windows));
         inputs.add(Source::Run, "seed", scope.seed);
         inputs.add(Source::Run, "cores", scope.machine.cores);
         inputs.add(Source::Run, "kernel", &scope.machine.kernel);
@@ -489,11 +489,11 @@ mod tests {
     fn a_replay_on_another_version_differs_only_in_that() {
         let mut first = synthetic::consistent();
         with_start(&mut first, "/one", "--old");
-        first.partition_records = first.partitions.clone();
-        let end = &mut first.partition_records[0].heal_commanded;
+        first.cluster.partitions = first.cluster.windows.clone();
+        let end = &mut first.cluster.partitions[0].heal_commanded;
         *end = *end + std::time::Duration::from_secs(60);
         let mut second = first.clone();
-        repeat_recorded(&mut second.plan, &first.partition_records);
+        repeat_recorded(&mut second.plan, &first.cluster.partitions);
         assert_ne!(first.plan.workload.phases, second.plan.workload.phases);
         with_start(&mut second, "/one", "--new");
         second.scope.version = Some("9.9".into());

@@ -81,13 +81,13 @@ fn periods(data: &RunData) -> Vec<Period> {
 /// Positions of the partitions, those that share their columns together.
 fn cuts(data: &RunData) -> Vec<Vec<usize>> {
     let mut groups: Vec<Vec<usize>> = Vec::new();
-    for (position, partition) in data.partitions.iter().enumerate() {
+    for (position, partition) in data.cluster.windows.iter().enumerate() {
         let is_equal = |group: &&mut Vec<usize>| {
-            let first = &data.partitions[group[0]];
+            let first = &data.cluster.windows[group[0]];
             (&first.name, &first.components) == (&partition.name, &partition.components)
         };
         match groups.iter_mut().find(is_equal) {
-            Some(group) if data.partitions.len() > CUTS_APART => group.push(position),
+            Some(group) if data.cluster.windows.len() > CUTS_APART => group.push(position),
             _ => groups.push(vec![position]),
         }
     }
@@ -138,7 +138,7 @@ fn label(data: &RunData, column: &[Period]) -> String {
 pub fn period_columns(data: &RunData) -> Vec<PeriodColumn> {
     let detail = |column: &[Period]| match column[0] {
         Period::Cut { partition } => {
-            data.partitions.get(partition).map_or(String::new(), |p| p.name.clone())
+            data.cluster.windows.get(partition).map_or(String::new(), |p| p.name.clone())
         }
         Period::Healthy | Period::After { .. } => String::new(),
     };
@@ -164,7 +164,7 @@ pub fn cut_columns(data: &RunData) -> Vec<CutColumn> {
     let column = |cuts: &Vec<usize>| {
         let periods: Vec<Period> =
             cuts.iter().map(|&partition| Period::Cut { partition }).collect();
-        CutColumn { label: label(data, &periods), name: data.partitions[cuts[0]].name.clone() }
+        CutColumn { label: label(data, &periods), name: data.cluster.windows[cuts[0]].name.clone() }
     };
     cuts(data).iter().map(column).collect()
 }
@@ -201,7 +201,7 @@ pub fn availability(data: &RunData) -> Vec<NodeRow<AvailabilityCell>> {
 /// One row, or those of equal cuts.
 fn availability_cell(data: &RunData, rows: &[&Row]) -> AvailabilityCell {
     let side = match rows[0].period {
-        Period::Cut { partition } => data.partitions.get(partition).and_then(|it| {
+        Period::Cut { partition } => data.cluster.windows.get(partition).and_then(|it| {
             labels::short_side(it, &data.plan.target.nodes.topology().voters(), &rows[0].node)
         }),
         Period::Healthy | Period::After { .. } => None,
@@ -406,7 +406,7 @@ mod tests {
         assert!(cell.of.starts_with(&text::thousands((before - were) as u64)), "{}", cell.of);
         assert_eq!(cell.style, "partial");
         assert!(cell.level.contains("partition 4: unavailable"), "{}", cell.level);
-        data.partitions.truncate(2);
+        data.cluster.windows.truncate(2);
         data.availability.windows.truncate(5);
         assert_eq!(labels(&data), ["healthy", "partition 1", "after 1", "partition 2", "after 2"]);
     }

@@ -80,7 +80,7 @@ impl<'a> Browser<'a> {
             from: windows[at].began,
             to: windows[at].healed.unwrap_or(history.end),
         };
-        let leaders = recording.run.into_iter().flat_map(|run| &run.diagnosis.leaders);
+        let leaders = recording.run.into_iter().flat_map(|run| &run.cluster.claims);
         let leader = |node: &Name, from, to| Span { name: node.to_string(), from, to };
         let main = recording.main_violation();
         Ok(Browser {

@@ -165,7 +165,7 @@ pub fn chart(data: &Recording<'_>) -> Timeline {
     let window = bin * BINS_PER_WINDOW as u32;
     let clients = data.history.operations.iter().filter(|o| data.class(o).is_some()).count();
     let violations = violations(data);
-    let records = data.run.map_or(&[][..], |run| &run.faults);
+    let records = data.run.map_or(&[][..], |run| &run.cluster.faults);
     let stops = Vec::from_iter(nodes.iter().map(|node| lanes::stops(records, node)));
     let facts = Facts {
         has_violations: !violations.is_empty(),
@@ -201,7 +201,7 @@ pub fn chart(data: &Recording<'_>) -> Timeline {
         links: links.strips,
         replicas: data.run.map_or(Vec::new(), crate::sections::replicas::lane),
         command: data.run.and_then(crate::sections::command::lane),
-        leaders: diagnosis.map_or(Vec::new(), |it| leaders::rows(&it.leaders, &nodes)),
+        leaders: data.run.map_or(Vec::new(), |it| leaders::rows(&it.cluster.claims, &nodes)),
         crashes: diagnosis
             .into_iter()
             .flat_map(|it| &it.crashes)

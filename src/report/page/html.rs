@@ -141,7 +141,7 @@ pub(crate) fn page(data: &RunData, result: &TestResult) -> Result<String, HtmlEr
         logs: logs::section(data),
         stretch: data.stretch(),
         cuts_links: data.is_cut(),
-        hits_nodes: !data.faults.is_empty(),
+        hits_nodes: !data.cluster.faults.is_empty(),
         result,
         overview: Overview::of(data),
         data,

@@ -136,8 +136,9 @@ mod tests {
     #[test]
     fn a_link_that_never_came_back_is_down_to_the_end() {
         let mut data = synthetic::stale_reads();
-        data.links
-            .retain(|event| event.link == LinkState::Down || event.time < data.partitions[0].began);
+        data.links.retain(|event| {
+            event.link == LinkState::Down || event.time < data.cluster.windows[0].began
+        });
         let Strips { strips, quiet, all } = strips(&data, &data.plan.target.nodes.all_names());
         assert_eq!((quiet, all), (0, 6));
         let cut = strips.iter().find(|strip| strip.name == "n1 → n2").unwrap();

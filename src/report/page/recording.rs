@@ -47,11 +47,16 @@ impl<'a> Recording<'a> {
             history: &data.history,
             clock: Clock::Nanoseconds,
             nodes: with_nodes_of(&data.history, nodes.all_names()),
-            windows: &data.partitions,
+            windows: &data.cluster.windows,
             findings: data.safety_violations(),
             violations: &data.diagnosis.violations,
             run: Some(data),
-            fault_names: data.partitions.iter().map(|window| fault_name(data, window)).collect(),
+            fault_names: data
+                .cluster
+                .windows
+                .iter()
+                .map(|window| fault_name(data, window))
+                .collect(),
             topology: data.plan.target.topology(),
             settle: settle.map_or(Time::MAX, |phase| phase.from),
         }

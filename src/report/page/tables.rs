@@ -50,7 +50,9 @@ pub fn proofs(data: &RunData) -> Vec<ProofRow> {
             .collect();
         let unverified = match &partition.proof {
             Proof::Missing { reason } => Some(reason.clone()),
-            Proof::Confirmed => faults_of(&data.faults, partition).find_map(|it| it.unverified()),
+            Proof::Confirmed => {
+                faults_of(&data.cluster.faults, partition).find_map(|it| it.unverified())
+            }
         };
         ProofRow {
             number: position + 1,
@@ -67,7 +69,7 @@ pub fn proofs(data: &RunData) -> Vec<ProofRow> {
             proof: unverified.unwrap_or_else(|| confirmed_by(data, partition)),
         }
     };
-    data.partitions.iter().enumerate().map(proof).collect()
+    data.cluster.windows.iter().enumerate().map(proof).collect()
 }
 
 /// The evidence for the faults of a window. An attached cluster has no probers.
@@ -80,7 +82,7 @@ fn confirmed_by(data: &RunData, stretch: &Partition) -> String {
             "no probe crossed the partition, all other links stayed up, and the firewall dropped packets"
         }
     };
-    let faults = faults_of(&data.faults, stretch).map(|fault| fault.seen.clone());
+    let faults = faults_of(&data.cluster.faults, stretch).map(|fault| fault.seen.clone());
     let cut = (!stretch.cut.is_empty()).then(|| cut.to_string());
     let seen: Vec<String> = cut.into_iter().chain(faults).filter(|seen| !seen.is_empty()).collect();
     if seen.is_empty() { "confirmed by the operating system".into() } else { seen.join("; ") }
@@ -145,10 +147,11 @@ mod tests {
     #[test]
     fn a_fault_without_effect_is_not_shown_as_verified() {
         let mut data = synthetic::regional();
-        (data.faults[0].fault, data.faults[0].seen) = ("disk".into(), "0 calls failed".into());
-        data.partitions = vec![data.faults[0].stretch(&data.availability.nodes)];
+        (data.cluster.faults[0].fault, data.cluster.faults[0].seen) =
+            ("disk".into(), "0 calls failed".into());
+        data.cluster.windows = vec![data.cluster.faults[0].stretch(&data.availability.nodes)];
         let row = proofs(&data).remove(0);
-        assert_eq!((row.confirmed, Some(row.proof)), (false, data.faults[0].unverified()));
+        assert_eq!((row.confirmed, Some(row.proof)), (false, data.cluster.faults[0].unverified()));
     }
 
     #[test]

@@ -70,6 +70,9 @@ fn has_cause((_, part): &(String, TestResult)) -> bool {
 fn cause_lines(cause: &FailureCause) -> Vec<String> {
     let mut lines =
         vec![format!("cause: {}", cause.text), format!("fix: {}", cause.fix_with_price())];
+    lines.extend(
+        cause.experiments.iter().map(|it| format!("experiment: {}: {}", it.change, it.result())),
+    );
     lines.extend(cause.source.iter().map(|it| format!("source: {it}")));
     lines.extend(cause.next.iter().map(|it| format!("next: {it}")));
     lines

@@ -97,7 +97,7 @@ pub fn section(data: &RunData) -> String {
 
 /// The start and the end of every fault window.
 fn events(data: &RunData) -> Vec<(Time, String)> {
-    let edges = data.partitions.iter().flat_map(|window| {
+    let edges = data.cluster.windows.iter().flat_map(|window| {
         [(window.began, "fault"), (window.heal_commanded, "heal")]
             .map(|(time, edge)| (time, format!("{edge}: {}", window.name)))
     });
@@ -224,7 +224,7 @@ mod tests {
     fn the_page_shows_both_ends_and_the_lines_after_a_fault_in_order() {
         let data = chatty("line");
         let section = section(&data);
-        let after_fault = format!("line {}.", data.partitions[0].began.0 / 1_000_000 + 1);
+        let after_fault = format!("line {}.", data.cluster.windows[0].began.0 / 1_000_000 + 1);
         let parts = ["line 0.", "lines more", "fault: isolate n1", &after_fault, "line 7999."];
         let parts = parts.into_iter().chain(["exited with code 1", "heal: isolate n1"]);
         let places: Vec<usize> = parts.map(|part| section.find(part).expect(part)).collect();

@@ -62,7 +62,7 @@ pub fn cluster(data: &RunData) -> Vec<[String; 2]> {
             known.map_or("-".into(), |it| length(it.total(), it.is_ongoing()))
         })
     };
-    (0..data.partitions.len()).map(row).collect()
+    (0..data.cluster.windows.len()).map(row).collect()
 }
 
 /// The first fault window with the longest downtime of the cluster, or else of a node.
@@ -76,7 +76,7 @@ pub(crate) fn worst_fault(data: &RunData) -> Option<usize> {
             .map(|(node, class)| data.node_downtimes(&outages, node, *class)),
     );
     let cluster = data.downtimes(Estimate::Measured);
-    (0..data.partitions.len()).min_by_key(|&fault| {
+    (0..data.cluster.windows.len()).min_by_key(|&fault| {
         let own = classes.iter().filter_map(|class| cluster.get(&(Some(fault), *class)));
         let of_nodes = nodes.iter().filter_map(|it| Some(it.get(fault)?.total));
         Reverse([own.map(|it| it.total()).max(), of_nodes.max()])
@@ -103,7 +103,7 @@ pub(crate) fn sides(data: &RunData) -> Vec<Vec<Side>> {
                     .copied()
                     .filter(|it| it.outages > 0 || serving[class].contains(node))
             });
-            let is_stopped = faults_of(&data.faults, window).any(|it| it.silences(node));
+            let is_stopped = faults_of(&data.cluster.faults, window).any(|it| it.silences(node));
             let is_mostly_down = down.map(|it| it.map(|it| it.total > half));
             let group = Reverse((window.side(node), is_stopped, is_mostly_down));
             groups.entry(group).or_default().push((node, down));
@@ -119,7 +119,7 @@ pub(crate) fn sides(data: &RunData) -> Vec<Vec<Side>> {
             groups.push(others);
             groups.retain(|group| !group.is_empty());
         }
-        let next = data.partitions.get(fault + 1).map_or(Time::MAX, |it| it.commanded);
+        let next = data.cluster.windows.get(fault + 1).map_or(Time::MAX, |it| it.commanded);
         let whole = |node: &Name, class| {
             let spans = outages.spans(node, class).into_iter();
             let own = spans.filter(|it| window.commanded < it.to && it.from < next);
@@ -136,7 +136,7 @@ pub(crate) fn sides(data: &RunData) -> Vec<Vec<Side>> {
             None => sides,
         }
     };
-    data.partitions.iter().enumerate().map(of_window).collect()
+    data.cluster.windows.iter().enumerate().map(of_window).collect()
 }
 
 impl Side {
@@ -326,7 +326,7 @@ pub(crate) mod tests {
     /// All nodes are stopped for the first fault (5 to 13 s) and need another second to recover.
     pub fn all_stopped() -> RunData {
         let mut data = synthetic::consistent();
-        data.partitions.truncate(1);
+        data.cluster.windows.truncate(1);
         data.history.operations.retain(|operation| operation.invoke < Time(16_000_000_000));
         data.history.end = Time(17_000_000_000);
         let down = Time(5_000_000_000)..Time(14_000_000_000);
@@ -335,7 +335,8 @@ pub(crate) mod tests {
         }
         let nodes = data.availability.nodes.clone();
         data.availability =
-            availability::check(&data.history, &data.partitions, &nodes, &Settings::default()).0;
+            availability::check(&data.history, &data.cluster.windows, &nodes, &Settings::default())
+                .0;
         data.availability.rows.retain(|row| !matches!(row.period, Period::Cut { .. }));
         data
     }
@@ -345,7 +346,8 @@ pub(crate) mod tests {
         data.history.nemesis.push(synthetic::mark("settle", Time(24_000_000_000)));
         let nodes = data.availability.nodes.clone();
         data.availability =
-            availability::check(&data.history, &data.partitions, &nodes, &Settings::default()).0;
+            availability::check(&data.history, &data.cluster.windows, &nodes, &Settings::default())
+                .0;
         data
     }
 
@@ -374,7 +376,7 @@ pub(crate) mod tests {
         let mut kill = synthetic::cost::slow(0, 0);
         kill.fault = "kill".into();
         (kill.commanded, kill.heal_commanded) = (Time(5_000_000_000), Time(13_000_000_000));
-        data.faults.push(kill);
+        data.cluster.faults.push(kill);
         // No client notices the first half second.
         data.history.operations.retain(|it| !(5_000..5_500).contains(&(it.invoke.0 / 1_000_000)));
         let [reads, writes] = cluster(&data).remove(0);
@@ -384,11 +386,12 @@ pub(crate) mod tests {
     #[test]
     fn one_isolated_node_is_no_downtime_of_the_cluster() {
         let mut data = synthetic::stale_reads();
-        data.partitions.truncate(1);
+        data.cluster.windows.truncate(1);
         data.history.operations.retain(|operation| operation.invoke < Time(16_000_000_000));
         let nodes = data.availability.nodes.clone();
         let check = |data: &RunData| {
-            availability::check(&data.history, &data.partitions, &nodes, &Settings::default()).0
+            availability::check(&data.history, &data.cluster.windows, &nodes, &Settings::default())
+                .0
         };
         data.availability = check(&data);
         assert_eq!(cluster(&data), [["0 s", "0 s"]]);
@@ -397,7 +400,7 @@ pub(crate) mod tests {
         assert_eq!([&*isolated.nodes, &*isolated.down[0]], ["n1", "0 s"]);
         assert!(seconds(&isolated.down[1]) > 7.5);
         assert_eq!([&*others.nodes, &*others.down[1]], ["n2 n3", "0 s"]);
-        data.partitions[0].components = vec![nodes.clone()];
+        data.cluster.windows[0].components = vec![nodes.clone()];
         assert_eq!(sides(&data)[0][0].nodes, "n1", "a fault without sides");
         assert_eq!(a_year(&data), "");
         let rows = rows(&data);
@@ -406,7 +409,7 @@ pub(crate) mod tests {
         let expected = "per year: 13 minutes (0.0025 %) without writes on the worst node, \
                         no downtime cluster-wide";
         assert!(year.ends_with(expected), "{year}");
-        data.partitions.clear();
+        data.cluster.windows.clear();
         data.availability = check(&data);
         assert!(of_cuts_a_year(&data.clone(), 1).contains("unknown"));
     }
@@ -414,8 +417,8 @@ pub(crate) mod tests {
     #[test]
     fn a_short_outage_of_another_node_does_not_hide_the_name_of_the_worst() {
         let mut data = synthetic::consistent();
-        data.partitions.truncate(1);
-        data.partitions[0].components = vec![data.availability.nodes.clone()];
+        data.cluster.windows.truncate(1);
+        data.cluster.windows[0].components = vec![data.availability.nodes.clone()];
         data.history.operations.retain(|it| it.invoke < Time(16_000_000_000));
         for operation in &mut data.history.operations {
             let is_down = match operation.node.as_deref() {
@@ -428,7 +431,8 @@ pub(crate) mod tests {
         }
         let nodes = data.availability.nodes.clone();
         data.availability =
-            availability::check(&data.history, &data.partitions, &nodes, &Settings::default()).0;
+            availability::check(&data.history, &data.cluster.windows, &nodes, &Settings::default())
+                .0;
         let words = in_words(&sides(&data)[0]);
         assert!(words.starts_with("n3 down"), "{words}");
     }

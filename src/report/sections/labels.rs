@@ -166,7 +166,7 @@ mod tests {
     use super::*;
 
     fn cut(components: &[&[&str]]) -> Partition {
-        let mut partition = synthetic::stale_reads().partitions.remove(0);
+        let mut partition = synthetic::stale_reads().cluster.windows.remove(0);
         partition.components = components
             .iter()
             .map(|nodes| nodes.iter().map(|&node| node.into()).collect())

@@ -46,7 +46,7 @@ pub fn excerpt(data: &RunData, finding: &Finding) -> String {
 
 /// Stacks, exits, severe log lines, leader changes and kept data; empty if there is none of them.
 pub fn section(data: &RunData) -> String {
-    [stacks(data), exits(data), severe(data), leaders(&data.diagnosis.leaders), kept(data)].concat()
+    [stacks(data), exits(data), severe(data), leaders(&data.cluster.claims), kept(data)].concat()
 }
 
 /// Each line with its label.
@@ -72,7 +72,8 @@ pub(crate) fn terminal_lines(data: &RunData, detail: Detail) -> Vec<(&'static st
         || data.violations().any(|it| it.role() == Role::Server(ServerFailure::NoRecovery));
     // An error that is new after the last heal may say why replication has stopped.
     let has_diverged = data.outcome.status == Status::Fail && data.replicas_differ();
-    let last_heal = data.partitions.last().filter(|_| has_diverged).map(|it| it.heal_commanded);
+    let last_heal =
+        data.cluster.windows.last().filter(|_| has_diverged).map(|it| it.heal_commanded);
     let new_error = || diagnosis.severe.newest_since(last_heal?);
     let lines = [
         ("crash", crash),
@@ -250,7 +251,7 @@ mod tests {
             from: Time(from * 1_000_000_000),
             to: Time(to * 1_000_000_000),
         };
-        data.diagnosis.leaders = vec![span("n1", 1, 5), span("n2", 3, 8), span("n3", 9, 10)];
+        data.cluster.claims = vec![span("n1", 1, 5), span("n2", 3, 8), span("n3", 9, 10)];
         let omitted = vec!["n1/<script>".to_string()];
         data.diagnosis.kept =
             Some(KeptData { files: 2, bytes: 3 << 19, limit: 100 << 20, omitted });

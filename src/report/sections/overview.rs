@@ -113,7 +113,7 @@ impl Overview {
             main_fault: recording
                 .main_violation()
                 .and_then(|it| match it.timing {
-                    Timing::FinalReads => data.partitions.len().checked_sub(1),
+                    Timing::FinalReads => data.cluster.windows.len().checked_sub(1),
                     timing => timing.window(),
                 })
                 .or_else(|| {
@@ -163,7 +163,7 @@ fn undetermined(data: &RunData) -> Option<String> {
     let was_possible = workload.checks.contains(&Check::Linearizable)
         && !workload.load.routing.moves()
         && data.is_classified()
-        && data.partitions.iter().any(|it| topology.splits_database(&it.cut));
+        && data.cluster.windows.iter().any(|it| topology.splits_database(&it.cut));
     let is_checked =
         was_possible || data.plan.asks_about_cap() || workload.checks.contains(&Check::Available);
     let is_of_interest =
@@ -249,11 +249,11 @@ fn limit_on(data: &RunData, quantity: Quantity) -> Option<&String> {
 fn failed_in_turn(data: &RunData) -> bool {
     let is_explained = |row: &Row| match (row.period, row.level) {
         (Period::Cut { partition }, Served::Unavailable | Served::Partial) => {
-            data.partitions[partition].side(&row.node).is_some_and(|side| side > 0)
+            data.cluster.windows[partition].side(&row.node).is_some_and(|side| side > 0)
         }
         _ => true,
     };
-    data.partitions.len() > 1 && data.availability.rows.iter().all(is_explained)
+    data.cluster.windows.len() > 1 && data.availability.rows.iter().all(is_explained)
 }
 
 /// Results that are no checks: isolation levels, messages and retries.
@@ -300,8 +300,11 @@ fn isolation(data: &RunData) -> Option<String> {
 
 fn faults(data: &RunData, metrics: &Metrics) -> Vec<FaultRow> {
     // A `when` fires just before its window, and an `until` is armed in it.
-    let window_at =
-        |time| data.partitions.get(data.partitions.partition_point(|it| it.heal_commanded < time));
+    let window_at = |time| {
+        data.cluster
+            .windows
+            .get(data.cluster.windows.partition_point(|it| it.heal_commanded < time))
+    };
     let triggers = |window: &Partition| {
         let is_its = |note: &&TriggerNote| window_at(note.time).is_some_and(|it| it == window);
         let triggers = data.triggers.iter().filter(is_its).map(|note| note.text.clone());
@@ -318,15 +321,17 @@ fn faults(data: &RunData, metrics: &Metrics) -> Vec<FaultRow> {
             length: text::duration(end.since(start)),
             sides,
             requests: link_fault.and_then(downtime::requests_in_words),
-            notes: faults_of(&data.faults, window).flat_map(|it| it.notes_about(&clues)).collect(),
+            notes: faults_of(&data.cluster.faults, window)
+                .flat_map(|it| it.notes_about(&clues))
+                .collect(),
         }
     };
-    data.partitions.iter().zip(downtime::sides(data)).zip(1..).map(row).collect()
+    data.cluster.windows.iter().zip(downtime::sides(data)).zip(1..).map(row).collect()
 }
 
 /// The window, widened to the periods of its faults.
 fn period(data: &RunData, window: &Partition) -> Range<Time> {
-    let periods = faults_of(&data.faults, window).map(|it| it.period());
+    let periods = faults_of(&data.cluster.faults, window).map(|it| it.period());
     periods.fold(window.began..window.heal_commanded, |all, it| {
         all.start.min(it.start)..all.end.max(it.end)
     })
@@ -335,10 +340,11 @@ fn period(data: &RunData, window: &Partition) -> Range<Time> {
 /// `power-cut n1: from 5.2 s for 200 ms`, for each fault that does not fill its window.
 fn own_times(data: &RunData, window: &Partition) -> Vec<String> {
     let topology = data.plan.target.topology();
-    let others =
-        faults_of(&data.faults, window).map(|it| (it.label(topology.selectable()), it.period()));
+    let others = faults_of(&data.cluster.faults, window)
+        .map(|it| (it.label(topology.selectable()), it.period()));
     let partitions = data
-        .partition_records
+        .cluster
+        .partitions
         .iter()
         .filter(|it| (window.began..window.heal_commanded).contains(&it.began))
         .map(|it| (it.name.clone(), it.began..it.heal_commanded));
@@ -355,7 +361,7 @@ fn own_times(data: &RunData, window: &Partition) -> Vec<String> {
 
 /// A partition into sides is named by its sides, the smallest first.
 pub(crate) fn fault_name(data: &RunData, window: &Partition) -> String {
-    let others = || faults_of(&data.faults, window);
+    let others = || faults_of(&data.cluster.faults, window);
     let is_alone = others().next().is_none();
     let topology = data.plan.target.topology();
     let is_named_first = |fault| fault_names::opens(window, fault, topology.selectable());
@@ -370,7 +376,7 @@ pub(crate) fn fault_name(data: &RunData, window: &Partition) -> String {
         }
         _ => {
             let side = |nodes: &Vec<_>| match labels::side_nodes(nodes, &topology) {
-                node if data.led_before(window, &node) => {
+                node if data.cluster.led_before(window, &node) => {
                     format!("{node} (leader)")
                 }
                 nodes => nodes,

@@ -104,7 +104,7 @@ mod tests {
     fn the_summary_names_the_regions_of_the_baseline_network() {
         let mut data = synthetic::consistent();
         assert_eq!(placement(&data), None);
-        data.plan.workload.network.0 = synthetic::regional().faults[0].options.clone();
+        data.plan.workload.network.0 = synthetic::regional().cluster.faults[0].options.clone();
         let summary = crate::terminal::terminal(&data, Screen::PLAIN);
         assert!(summary.contains("Regions: n1 in frankfurt, n2 in tokyo"), "{summary}");
     }

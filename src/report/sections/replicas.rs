@@ -51,8 +51,9 @@ fn compared(data: &RunData) -> Option<(&Replicas, &Convergence)> {
 /// Empty if no replicas were compared.
 pub fn section(data: &RunData) -> askama::Result<String> {
     let Some((replicas, finals)) = compared(data) else { return Ok(String::new()) };
-    let fault =
-        |number: usize| format!("{number}: {}", fault_name(data, &data.partitions[number - 1]));
+    let fault = |number: usize| {
+        format!("{number}: {}", fault_name(data, &data.cluster.windows[number - 1]))
+    };
     let heal = |heal: &Heal| Some((fault(heal.fault?), heal.in_words()));
     let conflicts = |it: &Conflicts| {
         let share = text::whole_percent(it.contested as f64 / it.keys as f64);

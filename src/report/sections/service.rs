@@ -25,7 +25,7 @@ pub(crate) fn lines(sentence: Option<&str>, screen: Screen) -> Vec<String> {
 
 /// `no node accepted writes for 15 s`. `None` for a run without faults or without clients.
 pub(crate) fn sentence(data: &RunData, metrics: &Metrics) -> Option<String> {
-    if data.partitions.is_empty() || data.plan.workload.clients == 0 {
+    if data.cluster.windows.is_empty() || data.plan.workload.clients == 0 {
         return None;
     }
     let Some(downtime) = &metrics.downtime else { return Some("not measured".into()) };
@@ -99,7 +99,7 @@ fn of_application(data: &RunData, metrics: &Metrics) -> Option<String> {
         few => format!("the side with {}", text::list(few)),
     };
     let keys = if *is_of_some_keys { " some keys" } else { "" };
-    let place = if data.partitions.len() > 1 {
+    let place = if data.cluster.windows.len() > 1 {
         format!(" in {} {fault}", data.stretch())
     } else {
         String::new()
@@ -116,7 +116,7 @@ fn health_checks(metrics: &Metrics) -> Option<String> {
 
 /// ` in partition 2`, unless the run has only one fault. `affected` counts the faults with downtime.
 fn place(data: &RunData, worst: &ClassDowntime, affected: usize) -> String {
-    let (kind, faults) = (data.stretch(), data.partitions.len());
+    let (kind, faults) = (data.stretch(), data.cluster.windows.len());
     match worst.fault {
         None => format!(", beginning before the first {kind}"),
         Some(_) if faults == 1 => String::new(),
@@ -198,7 +198,7 @@ mod tests {
         assert!(
             sentence(&data.clone()).unwrap().starts_with("reads may have been down for up to 3")
         );
-        data.partitions.clear();
+        data.cluster.windows.clear();
         assert_eq!(sentence(&data), None);
     }
 
@@ -242,7 +242,7 @@ mod tests {
         }
         data.plan.target.nodes = nodes.into_iter().collect();
         let (sides, names) =
-            (&mut data.partitions[1].components, services.iter().copied().map(Name::from));
+            (&mut data.cluster.windows[1].components, services.iter().copied().map(Name::from));
         match sides.iter().position(|side| side.iter().any(|it| Some(&**it) == neighbour)) {
             Some(index) => sides[index].extend(names),
             None => sides.push(names.collect()),
@@ -265,7 +265,7 @@ mod tests {
         assert!(beside_leader.starts_with("none"), "{beside_leader}");
 
         let alone = with_containers(&["app"], None);
-        let length = alone.partitions[1].heal_commanded.since(alone.partitions[1].began);
+        let length = alone.cluster.windows[1].heal_commanded.since(alone.cluster.windows[1].began);
         assert_eq!(Metrics::of(&alone).application_downtime.unwrap().total.time, length);
     }
 }

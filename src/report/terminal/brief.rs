@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use splitbrain_analysis::cluster::Succession;
 use splitbrain_analysis::explain::story::EventKind;
 use splitbrain_analysis::input::messages::without_linearizability;
-use splitbrain_analysis::measure::succession::Succession;
 use splitbrain_analysis::{Role, RunData, Source, Status};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
@@ -94,7 +94,7 @@ fn faults(
     if data.plan.workload.clients == 0 {
         return fault_names(overview, screen);
     }
-    let (all, succession) = (data.partitions.iter().zip(&overview.faults), Succession::of(data));
+    let (all, succession) = (data.cluster.windows.iter().zip(&overview.faults), data.succession());
     let mut rows = Vec::from_iter(all.map(|(window, row)| fault(data, &succession, window, row)));
     let count = rows.len();
     if let Some(worst) = worst.filter(|_| count > density.select([FAULTS, FAULTS, 1])) {

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use splitbrain_analysis::{Outcome, Status};
+use splitbrain_analysis::{ExperimentRow, Outcome, Status};
 use splitbrain_spec::{Note, NoteKind, PartKind, Severity};
 use splitbrain_support::screen::{Detail, Screen, was_announced, wrap_command, wrap_with_command};
 use splitbrain_support::text;
@@ -279,11 +279,29 @@ pub fn cause(outcome: &Outcome, detail: Detail, density: Density, screen: Screen
     let Some(cause) = &outcome.cause else { return Vec::new() };
     let fix = if density == Density::Dense { cause.fix.clone() } else { cause.fix_with_price() };
     let mut lines = field("cause", &cause.text, usize::MAX, screen);
+    lines.extend(experiments(&cause.experiments, screen));
     lines.extend(field("fix", &fix, usize::MAX, screen));
     let source = cause.source.as_ref().filter(|_| detail == Detail::Full);
     lines.extend(source.map(|it| verbatim("source", it)));
     lines.extend(cause.next.iter().flat_map(|it| command_lines("next", it, screen)));
     lines
+}
+
+/// The table of control runs.
+fn experiments(rows: &[ExperimentRow], screen: Screen) -> Vec<String> {
+    /// A longer name has its result on the same line, outside the column.
+    const WIDEST: usize = 44;
+    let widths = rows.iter().map(|it| text::columns(&it.change));
+    let width = widths.filter(|it| *it <= WIDEST).max().unwrap_or_default();
+    let labels = ["runs"].into_iter().chain(std::iter::repeat(""));
+    let lines = |(row, label): (&ExperimentRow, &str)| {
+        let head = format!("{label:LABEL$}{}  ", text::left(&row.change, width));
+        match text::columns(&head) + text::columns(&row.result()) <= screen.columns {
+            true => vec![text::plain(&(head + &row.result()))],
+            false => field(label, &format!("{}: {}", row.change, row.result()), 3, screen),
+        }
+    };
+    rows.iter().zip(labels).flat_map(lines).collect()
 }
 
 pub fn reproduce(command: &str, screen: Screen) -> Vec<String> {

@@ -125,7 +125,7 @@ fn a_run_that_could_have_had_a_verdict_has_its_line_whatever_its_outcome() {
         for text in [brief(&data, Screen::PLAIN), terminal(&data, Screen::PLAIN), page] {
             assert_eq!(text.matches("not measured: too few reads").count(), 1, "{text}");
         }
-        data.partitions.iter_mut().for_each(|it| it.cut.clear());
+        data.cluster.windows.iter_mut().for_each(|it| it.cut.clear());
         assert!(!brief(&data, Screen::PLAIN).contains("CAP"));
     }
 }
@@ -137,7 +137,7 @@ fn slow_link(ending: impl Fn(usize, u64) -> Option<u64>) -> RunData {
     let mut fault = synthetic::cost::slow(0, 50);
     (fault.commanded.0, fault.began.0) = (5_000_000_000, 5_000_000_000);
     (fault.heal_commanded.0, fault.healed.0) = (13_000_000_000, 13_000_000_000);
-    data.partitions = vec![fault.stretch(&data.plan.target.nodes.all_names())];
+    data.cluster.windows = vec![fault.stretch(&data.plan.target.nodes.all_names())];
     data.history.operations.retain(|it| it.class().is_some());
     let mut writes = 0;
     for it in &mut data.history.operations {
@@ -148,7 +148,7 @@ fn slow_link(ending: impl Fn(usize, u64) -> Option<u64>) -> RunData {
         it.error = latency.is_none().then(|| "timed out".into());
         it.complete = Some(it.due() + Duration::from_millis(latency.unwrap_or(1_000)));
     }
-    data.faults = vec![fault];
+    data.cluster.faults = vec![fault];
     rated(data)
 }
 
@@ -177,15 +177,14 @@ fn the_leader_of_two_nodes_is_not_isolated_with_its_follower() {
         let mut data = synthetic::consistent();
         data.outcome.cap = None;
         data.history.operations.clear();
-        let mut partition = data.partitions[0].clone();
+        let mut partition = data.cluster.windows[0].clone();
         partition.name = name.into();
         partition.components = vec![vec!["n1".into()], vec!["n2".into()]];
         data.plan.target.nodes =
             splitbrain_spec::sample::plan(&["n1".into(), "n2".into()]).target.nodes;
         let (from, to) = (data.phases[0].from, partition.heal_commanded);
-        data.diagnosis.leaders =
-            vec![splitbrain_analysis::LeaderSpan { node: "n1".into(), from, to }];
-        data.partition_records = vec![partition];
+        data.cluster.claims = vec![splitbrain_analysis::LeaderSpan { node: "n1".into(), from, to }];
+        data.cluster.partitions = vec![partition];
         let notes = splitbrain_analysis::warnings(&data).concat();
         assert_eq!(notes.contains("no other leader was observed"), is_reported, "{name}: {notes}");
     }
@@ -207,7 +206,7 @@ fn a_fault_inside_another_has_its_own_time() {
     assert!(!terminal(&data, Screen::PLAIN).contains(": from "));
     let mut fault = splitbrain_analysis::synthetic::cost::slow(0, 5);
     (fault.began.0, fault.heal_commanded.0) = (7_200_000_000, 7_400_000_000);
-    data.faults.push(fault);
+    data.cluster.faults.push(fault);
     let summary = terminal(&data, Screen::PLAIN);
     assert!(summary.contains(": from 7.2 s for 200 ms"), "{summary}");
 }
@@ -219,8 +218,8 @@ fn a_restart_lasts_from_its_stop_signal_until_the_server_is_started() {
     (fault.fault, fault.options) = ("restart".into(), Default::default());
     (fault.commanded.0, fault.began.0) = (4_300_000_000, 5_500_000_000);
     (fault.heal_commanded.0, fault.healed.0) = (5_500_300_000, 5_600_000_000);
-    data.partitions[0] = fault.stretch(&data.plan.target.nodes.all_names());
-    data.faults.push(fault);
+    data.cluster.windows[0] = fault.stretch(&data.plan.target.nodes.all_names());
+    data.cluster.faults.push(fault);
     let summary = terminal(&data, Screen::PLAIN);
     assert!(summary.contains("4.3 s   1.3 s") && !summary.contains(": from "), "{summary}");
 }
@@ -228,8 +227,8 @@ fn a_restart_lasts_from_its_stop_signal_until_the_server_is_started() {
 #[test]
 fn a_leader_that_was_isolated_by_chance_is_marked() {
     let mut data = synthetic::stale_reads();
-    let (from, to) = (data.phases[0].from, data.partitions[0].heal_commanded);
-    data.diagnosis.leaders = vec![splitbrain_analysis::LeaderSpan { node: "n1".into(), from, to }];
+    let (from, to) = (data.phases[0].from, data.cluster.windows[0].heal_commanded);
+    data.cluster.claims = vec![splitbrain_analysis::LeaderSpan { node: "n1".into(), from, to }];
     let summary = terminal(&data, Screen::PLAIN);
     assert!(summary.contains("partition n1 (leader) | n2 n3"), "{summary}");
 }
@@ -392,7 +391,7 @@ fn a_pass_states_its_headline_once_and_why_several_nodes_failed_requests() {
     let details = |data: &RunData| Overview::of(data).checks.remove(0).detail;
     assert_eq!(terminal(&data, Screen::PLAIN).matches("lowered").count(), 1);
     assert!(details(&data).contains("each while in the minority"), "{}", details(&data));
-    data.partitions[0].components.reverse();
+    data.cluster.windows[0].components.reverse();
     assert!(!details(&data).contains("each while"));
 }
 

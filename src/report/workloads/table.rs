@@ -65,7 +65,7 @@ pub(super) fn sections(workloads: &Workloads) -> Vec<Section> {
 
 fn faults(workloads: &Workloads) -> impl Iterator<Item = Section> {
     let any = workloads.worst();
-    any.partitions.iter().enumerate().map(move |(partition, window)| {
+    any.cluster.windows.iter().enumerate().map(move |(partition, window)| {
         let mut sides: BTreeMap<_, Vec<Name>> = BTreeMap::new();
         for node in &any.availability.nodes {
             sides.entry(window.side(node)).or_default().push(node.clone());

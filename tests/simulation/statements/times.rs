@@ -28,7 +28,7 @@ pub fn false_statements(run: &RunData, summary: &str, truth: &Truth) -> Vec<Stri
     let lost = Vec::from_iter(truth.lost().iter().map(|it| it.handled.time));
     // The window lasts until the fault that followed the lost writes, if there is one.
     let until_fault = |last: &Time| {
-        run.partitions.iter().map(|it| it.began).find(|it| it > last).unwrap_or(*last)
+        run.cluster.windows.iter().map(|it| it.began).find(|it| it > last).unwrap_or(*last)
     };
     let end = lost.iter().max().map(until_fault);
     let window = end.zip(lost.iter().min()).map(|(end, first)| end.since(*first));

@@ -49,7 +49,7 @@ pub(super) fn reads(run: &RunData) -> Option<Served> {
         let side = partition.and_then(|it| side_of(run, it, write));
         is_read(read)
             && partition == partition_of(run, write)
-            && side.is_some_and(|it| has_majority(run, it))
+            && side.is_some_and(|it| run.cluster.has_majority(it))
     };
     busiest(run, stale_reads(run).filter(is_across).map(|(read, _)| read))
 }
@@ -75,10 +75,10 @@ fn busiest<'r>(run: &RunData, operations: impl Iterator<Item = &'r Operation>) -
 fn minority_of(run: &RunData, operation: &Operation) -> Option<Vec<Name>> {
     // Each shard has a majority of its own, and a membership change alters the voters.
     let has_one_group = run.plan.target.traits.sharded != Some(true)
-        && run.measurements.shard_leaders.is_empty()
-        && run.faults.iter().all(|it| it.fault != "member");
+        && !run.cluster.has_shard_leaders()
+        && !run.plan.workload.needs().members;
     let partition = partition_of(run, operation).filter(|_| has_one_group)?;
-    let side = side_of(run, partition, operation).filter(|it| !has_majority(run, it))?;
+    let side = side_of(run, partition, operation).filter(|it| !run.cluster.has_majority(it))?;
     let mut nodes = run.plan.target.nodes.database_names();
     nodes.retain(|it| side.contains(it));
     Some(nodes)
@@ -88,7 +88,7 @@ fn minority_of(run: &RunData, operation: &Operation) -> Option<Vec<Name>> {
 fn partition_of<'r>(run: &'r RunData, operation: &Operation) -> Option<&'r Partition> {
     let complete = operation.complete?;
     let covers = |it: &&Partition| it.began <= operation.invoke && complete < it.heal_commanded;
-    run.partition_records.iter().filter(|it| it.proof == Verification::Confirmed).find(covers)
+    run.cluster.partitions.iter().filter(|it| it.proof == Verification::Confirmed).find(covers)
 }
 
 fn side_of<'p>(
@@ -100,9 +100,4 @@ fn side_of<'p>(
     let is_proven = is_confined || run.requests.responder(operation).is_some();
     let side = partition.side(operation.node.as_ref().filter(|_| is_proven)?)?;
     Some(&partition.components[side])
-}
-
-fn has_majority(run: &RunData, side: &[Name]) -> bool {
-    let voters = run.plan.target.topology().voters();
-    2 * voters.iter().filter(|it| side.contains(it)).count() > voters.len()
 }

@@ -2,15 +2,15 @@
 
 use serde::Serialize;
 use splitbrain_spec::config::remedy::{Change, Remedy};
+use splitbrain_spec::control::Assignments;
 use splitbrain_spec::{TargetRef, TargetSpec};
 
-use super::controls;
-use crate::explain::remedy::{Match, has_diverged};
-use crate::judge::outcome::{FailureCause, Party};
+use crate::explain::remedy::Match;
+use crate::judge::outcome::Party;
 use crate::run_data::RunData;
 
 /// The instructions in stored plans of 0.5.0 that can empty a server, because they do not wait for the first rewrite.
-const WITHDRAWN: [&str; 4] = [
+const WITHDRAWN: &[&str] = &[
     "Run `CONFIG SET appendonly yes` and `CONFIG REWRITE` on every server",
     "Run `CONFIG SET appendonly yes appendfsync always` and `CONFIG REWRITE` on every server",
     "Run `CONFIG SET appendonly yes` on every server, and add `--appendonly yes` to its container's command",
@@ -36,7 +36,11 @@ pub struct Advice {
 impl Advice {
     /// `None` unless a documented behaviour is the cause of the run's failure.
     pub fn of(run: &RunData) -> Option<Advice> {
-        let cause = run.outcome.cause.as_ref().filter(|it| it.party == Party::Setting)?;
+        let cause = run
+            .outcome
+            .cause
+            .as_ref()
+            .filter(|it| it.party == Party::Setting && it.source.is_some())?;
         let found = run.diagnosis.remedy.as_ref()?;
         Some(Advice {
             setting: found.change().map(|it| it.name().into()),
@@ -49,34 +53,22 @@ impl Advice {
     }
 }
 
-pub(super) fn cause(run: &RunData) -> Option<FailureCause> {
-    let found = run.diagnosis.remedy.as_ref()?;
-    let who = match found.change() {
+pub(super) fn who(found: &Match) -> &'static str {
+    match found.change() {
         Some(change) if change.is_upgrade() => "this version",
         Some(_) => "a setting",
         None => "documented behaviour",
-    };
-    // The user's client can cause the same symptom.
-    let new = match run.plan.workload.shell {
-        Some(_) => FailureCause::probable,
-        None => FailureCause::certain,
-    };
-    Some(FailureCause {
-        price: found.change().map(price),
-        next: found.change().map(|it| command(run, found, it)),
-        source: Some(found.remedy.source.clone()),
-        ..new(Party::Setting, who, &behaviour(run, found), &fix(run, found))
-    })
+    }
 }
 
-fn behaviour(run: &RunData, found: &Match) -> String {
+pub(super) fn behaviour(run: &RunData, found: &Match) -> String {
     let is_partial =
-        has_diverged(run) && !run.plan.may_diverge() && !found.explains_divergence(run);
+        run.has_diverged() && !run.plan.may_diverge() && !found.explains_divergence(run);
     let rest = if is_partial { ", which does not explain the divergence" } else { "" };
     format!("{}{rest}", found.remedy.behaviour)
 }
 
-fn fix(run: &RunData, found: &Match) -> String {
+pub(super) fn fix(run: &RunData, found: &Match) -> String {
     let Some(mut text) = found.gain() else {
         return format!("This recipe has no setting for it. See {}", found.remedy.source);
     };
@@ -110,14 +102,16 @@ pub fn price(change: &Change) -> String {
     format!("The price: {}.", change.price)
 }
 
-fn command(run: &RunData, found: &Match, change: &Change) -> String {
-    let mut flags = found.flags(run);
-    if change.is_upgrade() {
+/// The replay with these assignments.
+pub(super) fn command(run: &RunData, assignments: &Assignments) -> String {
+    let mut flags = assignments.flags();
+    if let Some(version) = &assignments.version {
         let target =
-            TargetRef { versions: Some(change.to.clone()), ..run.plan.request.target.clone() };
+            TargetRef { versions: Some(version.clone()), ..run.plan.request.target.clone() };
         flags.extend(["--target".to_string(), target.named()]);
     }
-    controls::replay(run, flags)
+    flags.extend(super::consent(&run.plan));
+    run.plan.replay_with(&super::directory(run), &flags)
 }
 
 #[cfg(test)]

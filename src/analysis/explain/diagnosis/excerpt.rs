@@ -9,7 +9,8 @@ use splitbrain_checkers::history::{Operation, Outcome, Time};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_store::node_logs::{Line, LogFile, Severity, printable};
 
-use super::{LeaderSpan, fold};
+use super::fold;
+use crate::cluster::LeaderSpan;
 use crate::input::describe::{Description, indeterminate};
 use crate::judge::checks::Quoted;
 

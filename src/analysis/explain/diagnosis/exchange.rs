@@ -68,7 +68,7 @@ impl Exchange {
         let focus = Focus::new(&operations, *time);
         let (values, candidates) = focus.candidates(&trace.messages, &writes);
         let classified =
-            |it: &TracedMessage| (it.clone(), delivery(it, &trace, &data.partitions, &ids));
+            |it: &TracedMessage| (it.clone(), delivery(it, &trace, &data.cluster.windows, &ids));
         Some(Exchange {
             values,
             candidates: candidates.len(),

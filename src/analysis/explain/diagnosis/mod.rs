@@ -17,13 +17,11 @@ use splitbrain_store::client::ClientRecord;
 use splitbrain_store::exits::Exit;
 use splitbrain_store::node_data::KeptData;
 use splitbrain_store::node_logs::{Line, LogFile, Severity};
-use splitbrain_store::{KEPT_DATA, RunFolder};
+use splitbrain_store::{CONTROLS, KEPT_DATA, RunFolder};
 pub use structured::fold;
 
 use super::story::Story;
 use super::violations::Violation;
-use crate::input::leaders;
-pub use crate::input::leaders::LeaderSpan;
 pub use crate::input::message_counts::Messages;
 use crate::judge::checks::Role;
 use crate::judge::checks::command::CommandRun;
@@ -36,8 +34,6 @@ const EXCERPTS: usize = 8;
 /// Empty where a run did not record the source.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Diagnosis {
-    /// In the order of their start. Spans overlap where two nodes claimed to lead.
-    pub leaders: Vec<LeaderSpan>,
     pub crashes: Vec<(Name, Time)>,
     /// Every exit that was not commanded, crashes included.
     pub exits: Vec<Exit>,
@@ -57,6 +53,8 @@ pub struct Diagnosis {
     pub violations: Vec<Violation>,
     pub story: Story,
     pub remedy: Option<super::remedy::Match>,
+    /// The control runs of `splitbrain explain`.
+    pub experiments: Option<splitbrain_spec::control::Experiments>,
     pub cluster: Option<crate::measure::cluster_health::ClusterOutcome>,
 }
 
@@ -67,7 +65,6 @@ pub(crate) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
     let last_probe = recovery.ok().flatten().map(|it| it.ended);
     let last_events = exits.exits.iter().map(|exit| exit.time).chain(last_probe);
     let teardown = last_events.fold(data.history.end, Time::max);
-    let leaders = leaders::spans(&data.measurements.succession());
     let files = LogFile::all(&data.plan.target);
     let violated = data.refuted().into_iter().take(EXCERPTS);
     let collector = |finding: &Finding| {
@@ -97,7 +94,8 @@ pub(crate) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
         collectors.iter_mut().for_each(|collector| collector.end_log(log));
     }
     let has_stacks = |log: &&LogFile| folder.nodes().join(log.stacks_path()).is_file();
-    let excerpt = |collector: Collector<'_>| collector.finish(&data.partitions, &leaders);
+    let excerpt =
+        |collector: Collector<'_>| collector.finish(&data.cluster.windows, &data.cluster.claims);
     Diagnosis {
         excerpts: collectors.into_iter().filter_map(excerpt).collect(),
         severe: severe.finish(),
@@ -115,6 +113,6 @@ pub(crate) fn diagnose(data: &RunData, folder: &RunFolder, processes: Processes)
         messages: data.measurements.messages,
         exchange: None,
         cluster,
-        leaders,
+        experiments: folder.read_json(CONTROLS).ok(),
     }
 }

@@ -28,7 +28,7 @@ pub(crate) fn changes(data: &RunData) -> Vec<Note> {
 }
 
 fn forced_stops(data: &RunData) -> Option<String> {
-    let mut forced = data.faults.iter().filter(|it| it.became_kill());
+    let mut forced = data.cluster.faults.iter().filter(|it| it.became_kill());
     let first = forced.next()?;
     Some(format!(
         "`{}` at {:.1} s became a kill, because a process did not exit on its stop signal{}",
@@ -47,7 +47,7 @@ fn extended_partitions(data: &RunData) -> Option<String> {
     // These phases have one record each, up to the first with timing fields.
     let faulty = (0..phases.len()).filter(|at| phases[*at].is_fault());
     let judged = faulty.zip(cap_phases(phases)).take_while(|(at, judged)| at == judged);
-    let mut extended = judged.zip(&data.partition_records).filter_map(|((at, _), record)| {
+    let mut extended = judged.zip(&data.cluster.partitions).filter_map(|((at, _), record)| {
         let (written, length) = (phases[at].length(), record.heal_commanded.since(record.began));
         (length.min(phases[at].longest()) > written + LATE_HEAL).then_some((written, length))
     });

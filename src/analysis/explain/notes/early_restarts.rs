@@ -7,8 +7,7 @@ use splitbrain_faults::{FaultRecord, RecoveredBy};
 use splitbrain_spec::{Note, NoteKind};
 use splitbrain_support::text;
 
-use crate::input::window::faults_of;
-use crate::measure::succession::Succession;
+use crate::cluster::windows::faults_of;
 use crate::run_data::RunData;
 
 /// A run fails if a server is not back after 60 s.
@@ -21,10 +20,11 @@ pub(crate) fn early_restart(data: &RunData) -> Option<Note> {
     if !is_under_systemd || !can_fail_over {
         return None;
     }
-    let (window, fault, leader) = data.partitions.iter().find_map(|it| ended_leader(data, it))?;
+    let (window, fault, leader) =
+        data.cluster.windows.iter().find_map(|it| ended_leader(data, it))?;
     let allowance = data.availability.failover_allowance;
     let down = fault.period().end.since(fault.period().start);
-    let was_replaced = Succession::of(data).changes().any(|it| it.from >= window.commanded);
+    let was_replaced = data.succession().changes().any(|it| it.from >= window.commanded);
     (down < allowance && !was_replaced).then(|| {
         NoteKind::Untested.about(
             "restart",
@@ -47,12 +47,14 @@ fn ended_leader<'a>(
         let recovered_by = splitbrain_faults::fault(&fault.fault).map(|kind| kind.recovered_by());
         matches!(recovered_by, Some(RecoveredBy::Supervisor(_))) && !fault.is_brief()
     };
-    faults_of(&data.faults, window).filter(is_supervised).find_map(|fault| {
+    faults_of(&data.cluster.faults, window).filter(is_supervised).find_map(|fault| {
         // Without another running node, nothing could fail over.
         let has_survivor =
             data.plan.target.nodes.database().iter().any(|it| !fault.nodes.contains(&it.name));
-        let leader =
-            fault.nodes.iter().find(|node| has_survivor && data.led_before(window, node))?;
+        let leader = fault
+            .nodes
+            .iter()
+            .find(|node| has_survivor && data.cluster.led_before(window, node))?;
         Some((window, fault, &**leader))
     })
 }
@@ -64,7 +66,7 @@ mod tests {
     use splitbrain_spec::Site;
 
     use super::*;
-    use crate::input::leaders::LeaderSpan;
+    use crate::cluster::leaders::LeaderSpan;
     use crate::synthetic;
 
     /// n1 leads throughout.
@@ -87,9 +89,9 @@ mod tests {
             leader: None,
             pulse: Pulse { wanted: 100, kept: 100, idle_percent: None },
         };
-        data.partitions = vec![fault.stretch(&data.availability.nodes)];
-        (data.faults, data.measurements) = (vec![fault], Default::default());
-        data.diagnosis.leaders =
+        data.cluster.windows = vec![fault.stretch(&data.availability.nodes)];
+        (data.cluster.faults, data.measurements) = (vec![fault], Default::default());
+        data.cluster.claims =
             vec![LeaderSpan { node: "n1".into(), from: Time(0), to: data.history.end }];
         if let Some(site) = site {
             data.plan.target.nodes.all_mut().iter_mut().for_each(|it| it.site = site.clone());

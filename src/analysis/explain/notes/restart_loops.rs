@@ -12,8 +12,8 @@ use crate::run_data::RunData;
 
 /// One sentence for each process whose clean exits began with the faults and outlasted them.
 pub(crate) fn restart_loops(data: &RunData) -> Vec<Note> {
-    let first_fault = data.partitions.iter().map(|it| it.commanded).min();
-    let last_heal = data.partitions.iter().map(|it| it.heal_commanded).max();
+    let first_fault = data.cluster.windows.iter().map(|it| it.commanded).min();
+    let last_heal = data.cluster.windows.iter().map(|it| it.heal_commanded).max();
     let faults = first_fault.zip(last_heal);
     faults.map_or(Vec::new(), |(first, last)| warnings(&data.diagnosis.exits, first, last))
 }

@@ -47,7 +47,7 @@ fn effect<'a>(data: &'a RunData, name: &str) -> Option<&'a str> {
     let mut changes = target.config.remedies.iter().filter_map(|it| it.change.as_ref());
     let applied =
         changes.find(|it| it.setting == name && target.settings.get(name) == Some(&it.to));
-    applied.filter(|_| !data.partitions.is_empty()).map(|it| &*it.price)
+    applied.filter(|_| !data.cluster.windows.is_empty()).map(|it| &*it.price)
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use splitbrain_checkers::partition::{Partition, Pulse};
 use splitbrain_spec::{Note, NoteKind, PACE_MARK, hunt};
 use splitbrain_support::text;
 
-use crate::input::window::faults_of;
+use crate::cluster::windows::faults_of;
 use crate::measure::link_delays::{baseline, network_delay, requested};
 use crate::run_data::RunData;
 
@@ -47,14 +47,15 @@ fn light_load(data: &RunData) -> Option<String> {
 
 fn overload(data: &RunData) -> Option<String> {
     let weak_pulse = |window: &Partition| -> Option<Pulse> {
-        let of_faults = faults_of(&data.faults, window).map(|fault| fault.pulse);
+        let of_faults = faults_of(&data.cluster.faults, window).map(|fault| fault.pulse);
         window.pulse.into_iter().chain(of_faults).find(|pulse| pulse.is_weak())
     };
-    let weak =
-        Vec::from_iter(data.partitions.iter().filter_map(|it| Some((it.began, weak_pulse(it)?))));
+    let weak = Vec::from_iter(
+        data.cluster.windows.iter().filter_map(|it| Some((it.began, weak_pulse(it)?))),
+    );
     let (began, pulse) = weak.first()?;
     // Faults that overlap share a window, so a run may have more faults than windows.
-    let windows = text::count(data.partitions.len(), "fault window", "fault windows");
+    let windows = text::count(data.cluster.windows.len(), "fault window", "fault windows");
     // A verdict that overload could explain is not given.
     let verdict =
         if data.outcome.cap.is_some() { ", but does not affect the CAP verdict" } else { "" };
@@ -94,9 +95,9 @@ fn slow_network(data: &RunData) -> Option<String> {
 /// The link fault that exceeded its request by most.
 fn slow_link(data: &RunData) -> Option<String> {
     let baseline = baseline(data);
-    let slow = data.faults.iter().filter_map(|fault| {
+    let slow = data.cluster.faults.iter().filter_map(|fault| {
         let (measured, requested) =
-            (fault.one_way_at_most?, requested(fault, &data.faults)? + baseline);
+            (fault.one_way_at_most?, requested(fault, &data.cluster.faults)? + baseline);
         is_much_slower(measured, requested).then_some((fault, measured, requested))
     });
     let (fault, measured, requested) = slow.max_by_key(|(_, measured, it)| *measured - *it)?;
@@ -129,7 +130,8 @@ mod tests {
             .nemesis
             .push(Event { value: Value::Int(50), ..synthetic::mark("pace", Time(1)) });
         assert!(conditions(&data)[0].message.contains("slow at 0 s, so clients slowed to 50 %"));
-        data.partitions[1].pulse = Some(Pulse { wanted: 100, kept: 40, idle_percent: Some(1) });
+        data.cluster.windows[1].pulse =
+            Some(Pulse { wanted: 100, kept: 40, idle_percent: Some(1) });
         assert!(
             conditions(&data)[1]
                 .long
@@ -149,7 +151,7 @@ mod tests {
                 one_way_at_most: Some(measured),
                 ..(*it).clone()
             };
-            data.faults = faults.iter().map(measure).collect();
+            data.cluster.faults = faults.iter().map(measure).collect();
             slow_link(&data)
         };
         fault.options.set("delay", "0s".into());

@@ -7,10 +7,8 @@ use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::history::{Function, Name, Operation, Outcome};
 use splitbrain_checkers::invariants::INVARIANT;
-use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::response::Response;
 use splitbrain_drivers::errors::is_not_leader;
-use splitbrain_faults::fault_names;
 use splitbrain_spec::Note;
 use splitbrain_spec::NoteKind::{self, Errors, RejectedWrites, Untested};
 use splitbrain_support::text;
@@ -21,20 +19,19 @@ use splitbrain_workload::types::shell::code::can_be_refused;
 use super::early_restarts::early_restart;
 use super::restart_loops::restart_loops;
 use super::target_defaults::decisive_defaults;
+use crate::cluster::windows::invoked_in;
 use crate::input::requests::Retries;
-use crate::input::window::invoked_in;
 use crate::judge::checks::{Role, client, damaged, durable};
 use crate::judge::outcome::Status;
 use crate::judge::outside_files;
 use crate::judge::unverified::RandomFaults;
 use crate::measure::overlaps::{Overlaps, exhausted};
 use crate::measure::replicas::Replicas;
-use crate::measure::succession::Succession;
 use crate::measure::{baseline, exceptions, rejected_writes};
 use crate::run_data::RunData;
 
 pub(crate) fn all(data: &RunData) -> Vec<Note> {
-    let command = data.diagnosis.command.iter().flat_map(|it| it.warnings(&data.partitions));
+    let command = data.diagnosis.command.iter().flat_map(|it| it.warnings(&data.cluster.windows));
     let mut all = vec![
         rejected_writes::example(data).map(|it| RejectedWrites.with(it)),
         baseline::of(data).warning(&data.plan).map(|it| Errors.about("baseline", it)),
@@ -44,7 +41,8 @@ pub(crate) fn all(data: &RunData) -> Vec<Note> {
         unjudged_output(data).map(|it| Untested.about("output", it)),
     ];
     if data.outcome.status == Status::Pass {
-        let used_up = data.partitions.first().and_then(|it| exhausted(&data.history, it.commanded));
+        let used_up =
+            data.cluster.windows.first().and_then(|it| exhausted(&data.history, it.commanded));
         let serial = Overlaps::of(&data.history).and_then(|it| it.warning());
         all.extend([
             baseline::lasting_errors(data).map(|it| Errors.about("lasting", it)),
@@ -86,7 +84,7 @@ fn unreturned_calls(data: &RunData) -> Option<String> {
 /// Such calls are indeterminate, so no check reports them.
 fn repeated_exceptions(data: &RunData) -> Option<String> {
     let (code, data_type) = (data.plan.workload.code()?, data.plan.workload.data_type);
-    let all = exceptions::all(&data.history.operations, &data.partitions);
+    let all = exceptions::all(&data.history.operations, &data.cluster.windows);
     // One failed `release` can leave its lock held for the rest of the run.
     let lapses = |f: &Function| data_type.lapses.contains(&f.as_str());
     let sentences = all
@@ -141,7 +139,7 @@ fn unforwarded_requests(data: &RunData) -> Option<String> {
         .has_driver("redis")
         .then_some("not-leader")
         .or(target.has_request_templates().then_some("leader"))?;
-    let first_fault = data.first_fault_time();
+    let first_fault = data.cluster.healthy_until();
     let healthy = data.history.operations.iter().take_while(|it| it.invoke < first_fault);
     let mut errors =
         healthy.filter(|it| it.f == Function::Read).filter_map(|it| it.error.as_deref());
@@ -158,18 +156,8 @@ fn unforwarded_requests(data: &RunData) -> Option<String> {
 /// A CAP verdict has its own clause about a missing failover.
 fn untested_failover(data: &RunData) -> Option<String> {
     let topology = data.plan.target.topology();
-    let isolated = data.partition_records.iter().filter(|it| topology.splits_database(&it.cut));
-    let isolated = Vec::from_iter(isolated.filter_map(|partition| {
-        let leader = topology.database().iter().find(|node| data.led_before(partition, node))?;
-        let (side, voters) = (&partition.components[partition.side(leader)?], topology.voters());
-        let votes = voters.iter().filter(|it| side.contains(it)).count();
-        // Of two nodes, the leader is alone even if the fault isolated its follower.
-        let named = fault_names::listed_nodes(partition, topology.database()).concat();
-        let is_of_another = fault_names::isolates(partition) && !named.contains(leader);
-        let is_alone = side.len() == 1 && !is_of_another;
-        (is_alone || 2 * votes < voters.len()).then_some((partition, leader, side))
-    }));
-    let succession = Succession::of(data);
+    let isolated = data.cluster.isolated_leaders(&topology);
+    let succession = data.succession();
     let was_replaced = isolated.iter().any(|(partition, _, side)| {
         let is_across = |node: &Name, time| {
             !side.contains(node) && (partition.began..partition.heal_commanded).contains(&time)
@@ -194,18 +182,6 @@ fn untested_failover(data: &RunData) -> Option<String> {
         _ => "Use a longer partition to test a failover",
     };
     Some(format!("no other leader was observed while {leader} was isolated. {advice}."))
-}
-
-impl RunData {
-    /// Whether the node was the leader when the fault began, by the fault's own lookup or by the samples.
-    pub fn led_before(&self, window: &Partition, node: &str) -> bool {
-        let spans = self.diagnosis.leaders.iter();
-        let mut current =
-            spans.filter(|it| it.from <= window.commanded && window.commanded <= it.to);
-        // A deposed leader may still claim to lead, so the latest claim counts.
-        fault_names::isolates_primary(window, node)
-            || current.next_back().is_some_and(|span| *span.node == *node)
-    }
 }
 
 fn of_replicas(data: &RunData) -> Vec<Note> {
@@ -258,7 +234,7 @@ fn unjudged_heals(data: &RunData, faults: &[usize]) -> Option<String> {
     Some(format!(
         "agreement was not judged after fault {first} (`{}`){others}, so the next fault may have \
          repaired a divergence.",
-        data.partitions.get(first - 1)?.name
+        data.cluster.windows.get(first - 1)?.name
     ))
 }
 

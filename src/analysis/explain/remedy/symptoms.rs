@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use splitbrain_checkers::bank::BANK;
-use splitbrain_checkers::history::{Name, Operation, Outcome, Time};
+use splitbrain_checkers::history::{Name, Operation, Outcome};
 use splitbrain_checkers::ladder;
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::transactions::Level;
@@ -11,14 +11,12 @@ use splitbrain_faults::{FaultRecord, wipe};
 use splitbrain_spec::config::remedy::{Effect, Location, Remedy, Symptom};
 use splitbrain_spec::workload::expect::Quantity;
 
-use super::has_diverged;
 use crate::explain::story::Pattern;
 use crate::explain::story::facts::Fact;
 use crate::explain::violations::{Proof, ViolationKind};
 use crate::input::describe::{end, is_read, is_write, observer};
 use crate::judge::checks::{CheckResult, Role};
 use crate::judge::outcome::Status;
-use crate::measure::succession::Succession;
 use crate::run_data::RunData;
 
 /// If the symptom failed the run: the nodes whose settings matter, where none stands for all.
@@ -36,7 +34,7 @@ pub(super) fn shown(run: &RunData, remedy: &Remedy) -> Option<Vec<Name>> {
         }
         Symptom::Conflicts => fails_on_loss && run.durability.has_only_conflicts(),
         Symptom::StaleReads => has_stale_reads(run, remedy.at),
-        Symptom::Divergence => fails_on_loss && has_diverged(run) && has_returning_leader(run),
+        Symptom::Divergence => fails_on_loss && run.has_diverged() && has_returning_leader(run),
         Symptom::Anomalies => has_allowed_anomalies(run, remedy),
     };
     is_shown.then(Vec::new)
@@ -72,7 +70,7 @@ fn crashed_nodes(run: &RunData, remedy: &Remedy) -> Option<Vec<Name>> {
         // No setting keeps the data of a wiped node.
         remedy.faults.contains(&fault.fault) && hits_data && !wipe::is_requested(&fault.options)
     };
-    let faults = Vec::from_iter(run.faults.iter().filter(can_lose));
+    let faults = Vec::from_iter(run.cluster.faults.iter().filter(can_lose));
     let (replicated, was_replaced) =
         (HashSet::<u64>::from_iter(replicated_losses(run)), has_failover(run));
     let mut is_shown = false;
@@ -98,7 +96,7 @@ fn crashed_nodes(run: &RunData, remedy: &Remedy) -> Option<Vec<Name>> {
 
 /// Whether the crashed leader ended up different from its replicas, which have kept the writes that it lost.
 pub(super) fn leaves_leader_behind(run: &RunData, fault: &FaultRecord) -> bool {
-    let leader = leader_at(run, fault.commanded).filter(|it| fault.silences(it));
+    let leader = run.cluster.leader_at(fault.commanded).filter(|it| fault.silences(it));
     let mut differences = run.replicas.iter().flat_map(|it| &it.answers.differences);
     run.replicas_differ()
         && !run.is_cut()
@@ -112,7 +110,7 @@ fn hits_all_nodes(run: &RunData, fault: &FaultRecord) -> bool {
 
 /// Any node may lead a shard, or stand for a store without a leader.
 fn hits_a_leader(run: &RunData, fault: &FaultRecord) -> bool {
-    match leader_at(run, fault.commanded).filter(|_| !is_sharded(run)) {
+    match run.cluster.leader_at(fault.commanded).filter(|_| !is_sharded(run)) {
         Some(leader) => fault.silences(leader),
         None => fault.nodes.iter().any(|node| fault.silences(node)),
     }
@@ -122,18 +120,12 @@ fn is_sharded(run: &RunData) -> bool {
     run.plan.target.traits.sharded == Some(true)
 }
 
-/// The node with the latest claim.
-pub(crate) fn leader_at(run: &RunData, time: Time) -> Option<&Name> {
-    let leaders = &run.diagnosis.leaders;
-    leaders.iter().rfind(|it| it.from <= time).or(leaders.first()).map(|it| &it.node)
-}
-
 fn has_failover(run: &RunData) -> bool {
-    Succession::of_all_shards(run).changes().next().is_some()
+    run.cluster.succession_of_all_shards(&run.history).changes().next().is_some()
 }
 
 fn is_in_partition(run: &RunData, write: &Operation) -> bool {
-    run.partition_records.iter().any(|it| (it.began..it.heal_commanded).contains(&write.invoke))
+    run.cluster.partitions.iter().any(|it| (it.began..it.heal_commanded).contains(&write.invoke))
 }
 
 /// A loss that no failover explains may be a bug, which a documented behaviour must not hide.
@@ -142,7 +134,7 @@ fn has_rollback_in_partition(run: &RunData) -> bool {
         return false;
     }
     // Replicas that still differ have no final values from which a write could be missing.
-    if has_diverged(run) && has_writes_without_successor(run) {
+    if run.has_diverged() && has_writes_without_successor(run) {
         return true;
     }
     // Logs and queues have no comparison of replicas, and each has its own leader.
@@ -151,7 +143,7 @@ fn has_rollback_in_partition(run: &RunData) -> bool {
         let is_near = |write: &Operation, it: &Partition| {
             it.commanded <= end(write) + backoff && write.invoke < it.heal_commanded + backoff
         };
-        let mut partitions = run.partitions.iter().filter(|it| !it.cut.is_empty());
+        let mut partitions = run.cluster.windows.iter().filter(|it| !it.cut.is_empty());
         return lost_writes(run).all(|write| partitions.clone().any(|it| is_near(write, it)))
             && partitions.any(|it| {
                 lost_writes(run).any(|write| (it.began..it.heal_commanded).contains(&write.invoke))
@@ -159,7 +151,7 @@ fn has_rollback_in_partition(run: &RunData) -> bool {
     }
     let has_rollback =
         run.durability.lost + run.durability.undone_removes.len() > 0 && has_failover(run);
-    match run.faults.is_empty() {
+    match run.cluster.faults.is_empty() {
         true => has_rollback || rolls_back_acknowledged_write(run),
         false => has_rollback && lost_writes(run).any(|write| is_in_partition(run, write)),
     }
@@ -171,7 +163,7 @@ fn has_rollback_after_crash(run: &RunData) -> bool {
         |it: &FaultRecord| wipe::is_requested(&it.options) || hits_all_nodes(run, it);
     run.durability.lost > 0
         && !run.is_cut()
-        && !run.faults.iter().any(destroys_copies)
+        && !run.cluster.faults.iter().any(destroys_copies)
         && replicated_losses(run).next().is_none()
         && rolls_back_acknowledged_write(run)
 }
@@ -210,7 +202,7 @@ fn violates_only_sessions_at_replicas(run: &RunData) -> bool {
 }
 
 fn is_at_replica(run: &RunData, read: &Operation) -> bool {
-    let mut claims = run.diagnosis.leaders.iter().filter(|it| Some(&it.node) == read.node.as_ref());
+    let mut claims = run.cluster.claims.iter().filter(|it| Some(&it.node) == read.node.as_ref());
     is_sharded(run) && !has_failover(run)
         || !claims.any(|it| it.from <= end(read) && read.invoke <= it.to)
 }
@@ -262,13 +254,13 @@ fn has_allowed_anomalies(run: &RunData, remedy: &Remedy) -> bool {
 }
 
 fn is_violated_before_faults(run: &RunData) -> bool {
-    let first_fault = run.first_fault_time();
+    let first_fault = run.cluster.healthy_until();
     run.diagnosis.violations.first().is_some_and(|it| it.time < first_fault)
 }
 
 /// Whether a partition led to a failover, and the side without the new leader acknowledged writes meanwhile.
 fn has_writes_without_successor(run: &RunData) -> bool {
-    let succession = Succession::of(run);
+    let succession = run.succession();
     let shows = |partition: &Partition| {
         let Some(successor) = succession.during(partition) else { return false };
         let is_isolated = |write: &Operation| {
@@ -280,13 +272,13 @@ fn has_writes_without_successor(run: &RunData) -> bool {
         let mut all = run.history.operations.iter();
         all.any(|it| it.outcome == Outcome::Ok && is_write(it) && is_isolated(it))
     };
-    run.partition_records.iter().any(shows)
+    run.cluster.partitions.iter().any(shows)
 }
 
 /// Whether a partition led to a failover, and the other side had the leader again after the heal.
 fn has_returning_leader(run: &RunData) -> bool {
-    let succession = Succession::of(run);
-    run.partition_records.iter().any(|partition| {
+    let succession = run.succession();
+    run.cluster.partitions.iter().any(|partition| {
         let next = succession.changes().find(|it| it.from >= partition.heal_commanded);
         let terms = succession.during(partition).zip(next);
         terms.is_some_and(|(new, next)| partition.side(&new.node) != partition.side(&next.node))

@@ -5,8 +5,8 @@ use splitbrain_faults::FaultRecord;
 use splitbrain_spec::config::recorded::ServerSetting;
 
 use super::*;
+use crate::cluster::leaders::LeaderSpan;
 use crate::input::describe::is_write;
-use crate::input::leaders::LeaderSpan;
 use crate::judge::checks::{self, Role};
 use crate::measure::replicas::Replicas;
 use crate::synthetic;
@@ -24,7 +24,7 @@ fn with_entry(mut run: RunData, fields: Value) -> RunData {
 }
 
 fn led_by(run: &mut RunData, node: &str) {
-    run.diagnosis.leaders = vec![LeaderSpan { node: node.into(), from: Time(0), to: Time::MAX }];
+    run.cluster.claims = vec![LeaderSpan { node: node.into(), from: Time(0), to: Time::MAX }];
 }
 
 /// n1 leads, and the first write is lost. The fault follows it.
@@ -34,7 +34,8 @@ fn crashed(fault: &str, nodes: &[&str], fields: Value) -> RunData {
     let write = operations.find(|it| is_write(it) && it.outcome == Outcome::Ok).unwrap();
     (run.durability.lost, run.durability.lost_writes) = (1, vec![write.index]);
     let nodes = nodes.iter().map(|it| (*it).into()).collect();
-    run.faults = vec![FaultRecord { fault: fault.into(), nodes, ..synthetic::cost::slow(1, 0) }];
+    run.cluster.faults =
+        vec![FaultRecord { fault: fault.into(), nodes, ..synthetic::cost::slow(1, 0) }];
     led_by(&mut run, "n1");
     run
 }
@@ -50,9 +51,9 @@ fn a_loss_fits_only_after_the_entrys_fault_on_the_leader() {
     assert!(!fits("kill", &["n2"]) && !fits("stop", &["n1"]));
 
     let mut wiped = crashed("kill", &["n1"], after_kills());
-    wiped.faults[0].options.set("wipe", true.into());
+    wiped.cluster.faults[0].options.set("wipe", true.into());
     let mut later = crashed("kill", &["n1"], after_kills());
-    later.faults[0].began = Time(0);
+    later.cluster.faults[0].began = Time(0);
     let mut passed = crashed("kill", &["n1"], after_kills());
     passed.outcome.reasons.clear();
     assert_eq!([wiped, later, passed].map(|it| find(&it)), [None, None, None]);
@@ -64,7 +65,7 @@ fn an_undone_remove_fits_only_if_it_preceded_the_crash() {
     run.durability.undone_removes = std::mem::take(&mut run.durability.lost_writes);
     run.durability.lost = 0;
     assert!(find(&run).is_some());
-    run.faults[0].began = Time(0);
+    run.cluster.faults[0].began = Time(0);
     assert_eq!(find(&run), None);
 }
 
@@ -72,7 +73,7 @@ fn an_undone_remove_fits_only_if_it_preceded_the_crash() {
 fn a_divergence_fits_if_the_crashed_leader_differs() {
     let explains = |node: &str| {
         let mut run = crashed("kill", &["n1"], after_kills());
-        (run.durability, run.partitions) = Default::default();
+        (run.durability, run.cluster.windows) = Default::default();
         let answers = json!({
             "inspected": true, "agree": false, "invented": 0, "discarded": 0, "heals": [], "conflicts": [],
             "differences": [{ "node": node, "keys": 1, "missing": 0 }], "repaired_by_reads": 0,
@@ -86,7 +87,7 @@ fn a_divergence_fits_if_the_crashed_leader_differs() {
             precedes_excuse: false,
             losses: Vec::new(),
         });
-        run.measurements.leaders.clear();
+        run.cluster.samples.clear();
         find(&run).map(|it| it.explains_divergence(&run))
     };
     assert_eq!([explains("n1"), explains("n2")], [Some(true), None]);
@@ -124,7 +125,10 @@ fn a_value_without_an_effect_is_named_beside_its_cause() {
     let mut run = crashed("kill", &["n1"], entry);
     run.plan.target.settings.insert("sync".into(), "never".into());
     let found = find(&run).unwrap();
-    assert_eq!(found.flags(&run), ["--set", "mode=safe", "--set", "sync=always"]);
+    assert_eq!(
+        found.assignments(&run).unwrap().flags(),
+        ["--set", "mode=safe", "--set", "sync=always"]
+    );
     assert!(!run.subject().contains("mode=unsafe"));
 
     run.plan.target.settings.insert("sync".into(), "always".into());
@@ -199,7 +203,10 @@ fn two_options_that_each_lose_writes_in_a_crash_are_proposed_together() {
     let entries = json!([entry("sync_log"), entry("sync_data"), entry("sync_log")]);
     run.plan.target.config.remedies = serde_json::from_value(entries).unwrap();
     let found = find(&run).unwrap();
-    assert_eq!(found.flags(&run), ["--config", "sync_log=1", "--config", "sync_data=1"]);
+    assert_eq!(
+        found.assignments(&run).unwrap().flags(),
+        ["--config", "sync_log=1", "--config", "sync_data=1"]
+    );
     assert!(found.gain().unwrap().contains("`1` with `sync_data=1` prevents"));
 }
 

@@ -6,9 +6,9 @@ use splitbrain_checkers::history::{Name, Time, Value};
 use splitbrain_support::text;
 
 use super::facts::Fact;
-use super::faults::Fault;
 use super::record::Record;
 use super::{Cluster, Event, EventKind, Liveness, NodeView};
+use crate::cluster::faults::Fault;
 use crate::input::describe::{end, is_write, value};
 
 /// Columns of a value.

@@ -5,11 +5,11 @@ use splitbrain_checkers::history::{Name, Operation, Time};
 use splitbrain_store::exits::Exit;
 
 use super::facts::{Completed, Fact};
-use super::faults::Fault;
 use super::patterns::Failover;
 use super::record::{Record, is_at};
 use super::{Event, Liveness};
-use crate::explain::diagnosis::LeaderSpan;
+use crate::cluster::LeaderSpan;
+use crate::cluster::faults::Fault;
 use crate::input::describe::end;
 use crate::run_data::RunData;
 
@@ -46,9 +46,11 @@ impl Event {
 impl Record<'_> {
     /// `next` is the time of the story's next event.
     pub fn start(&self, next: Time) -> Event {
-        let next = self.first_disturbance().map_or(next, |it| it.min(next));
-        let times =
-            [self.claims.first().map(|it| it.from), self.run.phases.first().map(|it| it.from)];
+        let next = self.disturbed.map_or(next, |it| it.min(next));
+        let times = [
+            self.claimants.claims.first().map(|it| it.from),
+            self.run.phases.first().map(|it| it.from),
+        ];
         let time = times.into_iter().flatten().filter(|it| *it < next).max().unwrap_or_default();
         let leaders = self.leaders(time).into_iter().cloned().collect();
         Event::new(time, Fact::Start { leaders })
@@ -98,20 +100,21 @@ impl Record<'_> {
 
     /// An election that replaced the winner of the previous one.
     pub fn second_election(&self, term: &LeaderSpan) -> Event {
-        let has_led = self.claims.iter().any(|it| it.node == term.node && it.from < term.from);
+        let has_led =
+            self.claimants.claims.iter().any(|it| it.node == term.node && it.from < term.from);
         self.term_start(term, has_led)
     }
 
     fn term_start(&self, term: &LeaderSpan, is_again: bool) -> Event {
         let fact = Fact::Election { node: term.node.clone(), is_again, concurrent: Vec::new() };
-        let bounds = self.last_seen_following(term)..term.from;
+        let bounds = self.claimants.last_seen_following(term)..term.from;
         Event { bounds, nodes: vec![term.node.clone()], ..Event::new(term.from, fact) }
     }
 
     /// `None` unless the old leader outlasted the election, and later reported that it does not lead.
     pub fn demotion(&self, Failover { old, new, .. }: Failover<'_>) -> Option<Event> {
-        let time = self.first_denial(old, new.from)?.responded;
-        let claim = self.claims.iter().rfind(|it| it.node == *old && it.from < time)?;
+        let time = self.first_denial(old, new.from)?;
+        let claim = self.claimants.claims.iter().rfind(|it| it.node == *old && it.from < time)?;
         let event = Event::new(time, Fact::Demotion { node: old.clone() });
         Some(Event { bounds: claim.to..time, nodes: vec![old.clone()], ..event })
     }
@@ -126,7 +129,7 @@ impl Record<'_> {
         let sent = Vec::from_iter(
             all.filter(|it| (from..to).contains(&it.invoke) && it.class().is_some()),
         );
-        let rule = ServiceRule::new(&self.run.history.operations, &self.run.partitions);
+        let rule = ServiceRule::new(&self.run.history.operations, &self.run.cluster.windows);
         let served = Vec::from_iter(sent.iter().filter(|it| rule.is_served(it) && end(it) < to));
         let mut groups: Vec<Completed> = Vec::new();
         let nodes = self.run.plan.target.nodes.all_names().into_iter();

@@ -4,7 +4,6 @@
 mod cluster;
 mod events;
 pub mod facts;
-mod faults;
 mod loss;
 pub mod occurrences;
 mod onset;
@@ -41,6 +40,7 @@ use subject::{Subject, Symptom};
 use words::Words;
 pub(crate) use words::anomaly;
 
+pub use crate::cluster::faults::Liveness;
 use crate::input::describe::{end, is_read};
 use crate::judge::checks::Role;
 use crate::run_data::RunData;
@@ -132,17 +132,6 @@ pub struct NodeView {
     pub value: Option<String>,
     /// The kinds of the faults on it, other than partitions: `clock`, `disk`.
     pub faults: Vec<String>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Liveness {
-    Up,
-    Paused,
-    /// Killed or stopped by a fault.
-    Down,
-    Crashed,
-    Removed,
 }
 
 /// Requires the violations, the exits and the command of `run.diagnosis`.

@@ -10,7 +10,6 @@ use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{Name, Operation, Outcome, Time, Value};
 use splitbrain_support::text;
 
-use super::faults::{Fault, LAG};
 use super::outage::hang_before_faults;
 use super::patterns::{Evidence, Pattern};
 use super::record::{Record, is_at};
@@ -18,6 +17,7 @@ use super::subject::{Subject, Symptom, symptom};
 use super::suspects::Suspects;
 use super::values::{shows, writer};
 use super::{Liveness, shard};
+use crate::cluster::faults::{Fault, LAG};
 use crate::explain::violations::{Proof, Violation};
 use crate::input::describe::{end, is_read};
 use crate::judge::checks::{Anomaly, CheckResult, ClientFailure, Quoted, Role, ServerFailure};
@@ -110,7 +110,7 @@ pub fn occurrences(run: &RunData, failed: &[&CheckResult]) -> Vec<Occurrence> {
         let Some(first) = examine(run, result) else { continue };
         all.extend(result.incidents.iter().map(|it| Occurrence {
             sentence: it.sentence.clone(),
-            cause: latest_fault(&Record::of(run), it.time),
+            cause: run.cluster.latest_fault(it.time),
             time: it.time,
             quoted: it.quoted.clone(),
             ..first.clone()
@@ -199,20 +199,11 @@ fn examine(run: &RunData, result: &CheckResult) -> Option<Occurrence> {
         kind,
         name: name(run, kind, result, witness),
         sentence: witness.sentence.clone(),
-        cause: suspect.map(|it| it.commanded).or_else(|| latest_fault(&record, time)),
+        cause: suspect.map(|it| it.commanded).or_else(|| run.cluster.latest_fault(time)),
         time,
         quoted: None,
         key: witness.operations.last().and_then(|it| it.key.clone()),
     })
-}
-
-/// When the last fault up to this time was commanded.
-fn latest_fault(record: &Record<'_>, time: Time) -> Option<Time> {
-    // A fault that was never healed has only its mark.
-    let marks = record.run.history.nemesis.iter();
-    let marks = marks.filter(|it| ["fault", "partition"].contains(&it.f.as_str()));
-    let starts = marks.map(|it| it.time).chain(record.faults.iter().map(|it| it.commanded));
-    starts.filter(|it| *it <= time).max()
 }
 
 /// The failed write whose value an operation of a counterexample observed, and no other write explains. The

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use splitbrain_checkers::history::{Name, Operation, Time, Value};
 
-use super::faults::LAG;
 use super::record::{Record, is_at};
 use super::values::shows;
+use crate::cluster::faults::LAG;
 use crate::input::describe::{end, is_read, is_routed, is_transaction, is_write, steps};
 
 #[derive(Default)]

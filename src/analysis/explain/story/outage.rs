@@ -8,8 +8,8 @@ use splitbrain_spec::workload::expect::Quantity;
 
 use super::Event;
 use super::facts::{Downtime, Extent, Fact};
-use super::faults::{Fault, LAG};
 use super::record::Record;
+use crate::cluster::faults::{Fault, LAG};
 use crate::judge::checks::CheckResult;
 use crate::measure::downtime::{Estimate, ServiceOutage};
 
@@ -22,7 +22,7 @@ pub(super) fn hang_before_faults<'a>(
     result: &'a CheckResult,
 ) -> Option<&'a Operation> {
     let witness = result.validity.witness().filter(|_| result.role().is_of_recovery())?;
-    let (last, fault) = (witness.operations.first()?, record.first_disturbance()?);
+    let (last, fault) = (witness.operations.first()?, record.disturbed?);
     let later = record
         .run
         .history
@@ -44,7 +44,7 @@ impl Downtimes {
         let run = record.run;
         // The list leaves out the fault windows in which the rows rate a node unavailable.
         let unrated = Availability { rows: Vec::new(), ..run.availability.clone() };
-        let outages = Outages::new(&run.history, &run.partitions, &unrated);
+        let outages = Outages::new(&run.history, &run.cluster.windows, &unrated);
         Downtimes { whole: outages.list(), partial: outages.partial() }
     }
 

@@ -9,13 +9,12 @@ use splitbrain_checkers::convergence::Agreement;
 use splitbrain_checkers::history::{Function, Name, Operation, Outcome, Time, Value};
 
 use super::Liveness;
-use super::faults::Fault;
 use super::outage::hang_before_faults;
 use super::record::{Record, is_at};
 use super::subject::{Subject, Symptom};
 use super::values::{is_disputed, is_removal, last_seen, shows};
-use crate::explain::diagnosis::LeaderSpan;
-use crate::explain::remedy::has_diverged;
+use crate::cluster::LeaderSpan;
+use crate::cluster::faults::Fault;
 use crate::explain::violations::{Proof, Violation};
 use crate::input::describe::{end, is_read, is_transaction, is_write};
 use crate::judge::checks::{CheckResult, Role};
@@ -130,7 +129,7 @@ impl<'r> Evidence<'r> {
             rollback,
             power_cut: missing.and_then(|write| power_cut(record, write, subject.time)),
             diverges: diverges(record, subject),
-            is_faultless: record.first_disturbance().is_none()
+            is_faultless: record.disturbed.is_none()
                 || violated_before_faults(record, &subject.finding.check).is_some(),
         }
     }
@@ -194,7 +193,8 @@ fn split_brain<'r>(
     subject: &Subject<'_>,
 ) -> Option<SplitBrain<'r>> {
     let Failover { fault, old, new } = failover;
-    let claim = record.claims.iter().rfind(|it| it.node == *old && it.from <= new.from)?;
+    let claim =
+        record.claimants.claims.iter().rfind(|it| it.node == *old && it.from <= new.from)?;
     let both_led = claim.to.min(new.to);
     let is_involved = match subject.symptom {
         Symptom::Failure => false,
@@ -229,14 +229,14 @@ fn stale_reads<'r>(record: &Record<'r>) -> impl Iterator<Item = (&'r Operation, 
 
 /// If a healthy leader does, reads are stale for a reason other than replication, such as a cache.
 fn leader_misses_own_writes(record: &Record<'_>) -> bool {
-    let healthy_until = record.first_disturbance().unwrap_or(Time::MAX);
+    let healthy_until = record.disturbed.unwrap_or(Time::MAX);
     stale_reads(record).any(|(read, missed)| {
         let served = |it: &LeaderSpan| {
             is_at(read, &it.node) && it.from <= missed.invoke && end(read) <= it.to
         };
         end(read) < healthy_until
             && (&missed.node, missed.outcome) == (&read.node, Outcome::Ok)
-            && record.claims.iter().any(served)
+            && record.claimants.claims.iter().any(served)
     })
 }
 
@@ -247,10 +247,10 @@ fn is_deposed(
 ) -> bool {
     // Where only the cluster is asked, nothing shows that the node outlasted the fault as a leader.
     let still_leads = match read.invoke <= fault.ended {
-        true => !record.denies_leading(old, read.invoke),
+        true => !record.claimants.denies_leading(old, read.invoke),
         false => record.leaders(read.invoke).contains(&old),
     };
-    let latest = record.elections.iter().rfind(|it| it.from <= end(read));
+    let latest = record.claimants.elections.iter().rfind(|it| it.from <= end(read));
     is_at(read, old) && latest == Some(new) && still_leads && fault.state(old) != Liveness::Down
 }
 
@@ -326,7 +326,8 @@ fn rolls_back(
     let reads = record.reads_like(write);
     let new_had_it =
         || reads.iter().any(|it| is_at(it, &new.node) && new.from <= it.invoke && shows(it, write));
-    let latest = record.elections.iter().rfind(|it| it.from <= write.invoke.max(new.from));
+    let latest =
+        record.claimants.elections.iter().rfind(|it| it.from <= write.invoke.max(new.from));
     is_olds
         && latest == Some(new)
         && !record.faults.iter().any(stops_new)
@@ -364,7 +365,7 @@ fn diverges(record: &Record<'_>, subject: &Subject<'_>) -> bool {
         let last: HashMap<_, _> = reads.map(|it| (&it.node, it)).collect();
         Vec::from_iter(last.into_values())
     };
-    has_diverged(record.run)
+    record.run.has_diverged()
         && match subject.symptom {
             Symptom::Diverged => true,
             Symptom::Failure => false,
@@ -409,7 +410,7 @@ pub(super) fn violated_before_faults(record: &Record<'_>, name: &str) -> Option<
         Proof::Lost { .. } => false,
     };
     let first = record.run.diagnosis.violations.iter().find(proves)?;
-    Some(first.time).filter(|time| record.first_disturbance().is_none_or(|it| *time <= it))
+    Some(first.time).filter(|time| record.disturbed.is_none_or(|it| *time <= it))
 }
 
 /// Whether its own result can be wrong. A counterexample that ends in any other update is about what

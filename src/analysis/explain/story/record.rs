@@ -1,20 +1,16 @@
 //! Queries on a recorded run: who led, and what state the cluster was in.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use splitbrain_checkers::history::{Name, Operation, Outcome, Time};
-use splitbrain_store::LeaderSample;
 use splitbrain_store::exits::Cause;
 use splitbrain_workload::final_reads::settle_start;
 
 use super::Liveness;
-use super::faults::{Fault, LAG};
-use crate::explain::diagnosis::LeaderSpan;
+use crate::cluster::faults::{Fault, LAG};
+use crate::cluster::{Claimants, LeaderSpan, sides};
 use crate::input::describe::{end, is_read};
 use crate::input::key_prefix::KeyPrefix;
-use crate::input::{leaders, nemesis};
-use crate::measure::succession::{SLOW, Succession};
 use crate::run_data::RunData;
 
 /// For how long nodes that serve again may still be catching up, unless the target declares more.
@@ -27,52 +23,38 @@ pub(super) struct Record<'a> {
     /// The nodes that hold the story's data.
     pub holders: Vec<Name>,
     settle: Time,
-    /// Without those that got no response: a silent leader has not stepped down.
-    samples: Vec<LeaderSample>,
-    /// In the order of their start.
-    pub claims: Vec<LeaderSpan>,
-    /// The claims with which the leadership passed to another node, after the first leader's.
-    pub elections: Vec<LeaderSpan>,
+    /// The nodes that count towards a majority for that data.
+    pub voters: Vec<Name>,
+    pub claimants: Claimants,
+    /// When the first fault was commanded or a process exited.
+    pub disturbed: Option<Time>,
 }
 
 impl<'a> Record<'a> {
     pub fn of(run: &'a RunData) -> Record<'a> {
-        Record::with_samples(run, &run.measurements.succession())
+        Record::without(run, &[])
     }
 
-    /// The record with only these samples of who led.
-    pub fn with_samples(run: &'a RunData, samples: &[LeaderSample]) -> Record<'a> {
-        let faults = Fault::all(run);
-        let elections = Succession::of_samples(run, samples, false).changes().cloned().collect();
-        let has_response = |it: &&LeaderSample| {
-            let pauses = |fault: &Fault<'_>| {
-                fault.overlaps(it.asked, it.responded)
-                    && it.node.as_ref().is_some_and(|node| fault.state(node) == Liveness::Paused)
-            };
-            it.leader.is_some() || it.responded.since(it.asked) < SLOW && !faults.iter().any(pauses)
-        };
-        let samples = Vec::from_iter(samples.iter().filter(has_response).cloned());
-        let claims = leaders::spans(&samples);
-        let holders = run.plan.target.nodes.database_names();
-        let settle = settle_start(&run.history);
-        let prefix = KeyPrefix::of(run);
-        Record { run, prefix, faults, holders, settle, samples, elections, claims }
-    }
-
-    /// When the first fault was commanded or a process exited. A fault that was never healed is only in
-    /// the history.
-    pub fn first_disturbance(&self) -> Option<Time> {
-        let marked = nemesis::fault_windows(&self.run.history).first().map(|it| it.commanded);
-        let exits = self.run.diagnosis.exits.iter().map(|it| it.time);
-        self.faults.iter().map(|it| it.commanded).chain(marked).chain(exits).min()
+    /// The record of the shard that has none of these nodes.
+    pub fn without(run: &'a RunData, outsiders: &[Name]) -> Record<'a> {
+        let mut holders = run.plan.target.nodes.database_names();
+        holders.retain(|node| !outsiders.contains(node));
+        Record {
+            run,
+            prefix: KeyPrefix::of(run),
+            faults: Fault::all(&run.cluster),
+            voters: if outsiders.is_empty() { run.cluster.voters.clone() } else { holders.clone() },
+            holders,
+            settle: settle_start(&run.history),
+            claimants: Claimants::of(&run.cluster, &run.history, outsiders),
+            disturbed: run.cluster.first_disturbance(&run.diagnosis.exits),
+        }
     }
 
     /// Whether a fault preceded this time, and none is missing from the records because it was never healed.
     pub fn has_only_recorded_faults(&self, time: Time) -> bool {
-        let is_recorded = |marked: Time| self.faults.iter().any(|it| marked <= it.healed);
-        let marked = nemesis::fault_windows(&self.run.history);
         self.faults.iter().any(|it| it.commanded <= time)
-            && marked.iter().all(|it| time < it.commanded || is_recorded(it.commanded))
+            && self.run.cluster.unhealed.iter().all(|it| time < it.commanded)
     }
 
     /// When the first fault after this one's end was commanded.
@@ -115,15 +97,9 @@ impl<'a> Record<'a> {
         self.settle <= operation.invoke
     }
 
-    /// The latest sample of each node, or of the whole cluster.
-    fn samples_at(&self, time: Time) -> BTreeMap<Option<&Name>, Option<&Name>> {
-        let known = self.samples.iter().filter(|it| it.responded <= time);
-        known.map(|it| (it.node.as_ref(), it.leader.as_ref())).collect()
-    }
-
     /// The running or paused nodes that claimed to lead.
     pub fn leaders(&self, time: Time) -> Vec<&Name> {
-        let leaders = BTreeSet::from_iter(self.samples_at(time).into_values().flatten());
+        let leaders = self.claimants.at(time);
         let runs = |node: &&Name| matches!(self.state(node, time), Liveness::Up | Liveness::Paused);
         leaders.into_iter().filter(runs).collect()
     }
@@ -137,45 +113,33 @@ impl<'a> Record<'a> {
         self.leaders_before(fault.commanded).into_iter().any(|it| fault.touches(it))
     }
 
-    /// Whether the node itself had last reported that it does not lead.
-    pub fn denies_leading(&self, node: &Name, time: Time) -> bool {
-        self.samples_at(time).get(&Some(node)).is_some_and(|leader| *leader != Some(node))
-    }
-
-    /// When the last sample before the term was requested that could have named its leader.
-    pub fn last_seen_following(&self, term: &LeaderSpan) -> Time {
-        let mut before = self.samples.iter().filter(|it| it.responded < term.from);
-        let last = before.rfind(|it| it.node.as_ref().is_none_or(|node| *node == term.node));
-        last.map_or(Time(0), |it| it.asked)
-    }
-
-    /// The sample in which a running node first denied leading, if it still led at `time`.
-    pub fn first_denial(&self, node: &Name, time: Time) -> Option<&LeaderSample> {
-        let mut own = self.samples.iter().filter(|it| it.node.as_ref() == Some(node));
-        let denial = own.find(|it| time < it.responded && it.leader.as_ref() != Some(node))?;
-        (self.leaders(time).contains(&node) && self.state(node, denial.responded) == Liveness::Up)
-            .then_some(denial)
+    /// When a running node first denied leading, if it still led at `time`.
+    pub fn first_denial(&self, node: &Name, time: Time) -> Option<Time> {
+        let responded = self.claimants.first_denial(node, time)?;
+        (self.leaders(time).contains(&node) && self.state(node, responded) == Liveness::Up)
+            .then_some(responded)
     }
 
     /// The first election after the fault's start, unless it came after its end and another fault's start.
     pub fn election_after(&self, fault: &Fault<'_>) -> Option<&LeaderSpan> {
         let period = fault.commanded..self.next_fault(fault);
-        self.elections.iter().find(|it| period.contains(&it.from))
+        self.claimants.elections.iter().find(|it| period.contains(&it.from))
     }
 
     /// The first and the last election after a fault, if the winner of the first was replaced by this time.
     pub fn two_elections(&self, fault: &Fault<'_>, time: Time) -> Option<[&LeaderSpan; 2]> {
         let (first, end) = (self.election_after(fault)?, self.next_fault(fault).min(time));
-        let last = self.elections.iter().rfind(|it| first.from < it.from && it.from <= end)?;
+        let last =
+            self.claimants.elections.iter().rfind(|it| first.from < it.from && it.from <= end)?;
         (last.node != first.node).then_some([first, last])
     }
 
     /// The verified partition that kept the node in a minority throughout the operation.
     pub fn isolation(&self, node: &Name, operation: &Operation) -> Option<&Fault<'a>> {
         self.faults.iter().find(|fault| {
-            let is_in_reach = |other: &&Name| !fault.separates(node, other);
-            let reached = self.holders.iter().filter(is_in_reach).count();
-            fault.contains(operation) && 2 * reached <= self.holders.len()
+            let mut reached = self.voters.clone();
+            reached.retain(|other| !fault.separates(node, other));
+            fault.contains(operation) && !sides::has_majority(&self.voters, &reached)
         })
     }
 

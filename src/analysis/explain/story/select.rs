@@ -6,7 +6,6 @@ use std::collections::HashSet;
 use splitbrain_checkers::history::{Operation, Time};
 
 use super::facts::Remark;
-use super::faults::{Fault, LAG};
 use super::order::with_concurrency;
 use super::outage::{Downtimes, hang_before_faults};
 use super::patterns::{Evidence, violated_before_faults};
@@ -14,6 +13,7 @@ use super::record::Record;
 use super::subject::Subject;
 use super::suspects::Suspects;
 use super::{Event, EventKind};
+use crate::cluster::faults::{Fault, LAG};
 use crate::input::describe::end;
 use crate::judge::checks::{Role, ServerFailure};
 use crate::judge::outcome::Status;
@@ -131,7 +131,7 @@ fn early_violation(
     subject: &Subject<'_>,
     evidence: &Evidence<'_>,
 ) -> Option<Event> {
-    record.first_disturbance().filter(|it| *it < subject.time)?;
+    record.disturbed.filter(|it| *it < subject.time)?;
     if let Some(last) = subject.result.and_then(|it| hang_before_faults(record, it)) {
         return Some(record.operation(subject, last, Some(Remark::LastSuccess)));
     }

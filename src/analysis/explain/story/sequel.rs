@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use splitbrain_checkers::history::{Name, Operation, Outcome, Time};
 
 use super::facts::Sequel;
-use super::faults::LAG;
 use super::record::Record;
 use super::subject::Subject;
+use crate::cluster::faults::LAG;
 use crate::input::describe::{end, is_read, is_write};
 use crate::measure::replicas::members;
 

@@ -1,7 +1,6 @@
 //! In a sharded cluster, only the failovers of its own shard explain a violation.
 
 use splitbrain_checkers::history::Name;
-use splitbrain_store::LeaderSample;
 
 use super::record::Record;
 use super::subject::Subject;
@@ -11,13 +10,7 @@ pub(super) fn record_of<'a>(record: Record<'a>, subject: &Subject<'_>) -> Record
     let Some(outsiders) = outsiders(&record, subject).filter(|it| !it.is_empty()) else {
         return record;
     };
-    let is_inside =
-        |it: &&LeaderSample| it.node.iter().chain(&it.leader).all(|it| !outsiders.contains(it));
-    let samples =
-        Vec::from_iter(record.run.measurements.claims().iter().filter(is_inside).cloned());
-    let mut record = Record::with_samples(record.run, &samples);
-    record.holders.retain(|node| !outsiders.contains(node));
-    record
+    Record::without(record.run, &outsiders)
 }
 
 /// The nodes that do not hold the counterexample's key. `None` if it has several keys, or no replica reads.

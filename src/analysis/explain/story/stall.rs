@@ -4,9 +4,9 @@ use std::collections::HashMap;
 
 use splitbrain_checkers::history::{Name, Operation, Time, Value};
 
-use super::faults::LAG;
 use super::record::{Record, is_at};
 use super::values::is_removal;
+use crate::cluster::faults::{LAG, Liveness};
 use crate::input::describe::{end, is_read, is_write};
 use crate::measure::replicas::{members, written};
 
@@ -57,7 +57,17 @@ impl<'a> Stall<'a> {
         };
         let missing = last.values().copied().flat_map(shown).filter(is_missing);
         let first = missing.chain([write]).min_by_key(|it| (it.invoke, it.index))?;
-        Some(Stall { first, to, for_good_since: (!has_resumed).then_some(delivered) })
+        // A node that restarted meanwhile may have had these writes, and lost them.
+        let has_restarted = record.faults.iter().any(|it| {
+            it.state(to) == Liveness::Down
+                && end(first) + LAG < it.commanded
+                && it.commanded < observer.invoke
+        });
+        (!has_restarted).then_some(Stall {
+            first,
+            to,
+            for_good_since: (!has_resumed).then_some(delivered),
+        })
     }
 
     /// The earliest time at which it can have begun.

@@ -5,9 +5,9 @@ use std::cmp::Reverse;
 use splitbrain_checkers::history::{Operation, Outcome, Time, Value};
 use splitbrain_workload::types::bank;
 
-use super::faults::{Fault, LAG};
 use super::onset::{Onset, Reading};
 use super::record::Record;
+use crate::cluster::faults::{Fault, LAG};
 use crate::input::describe::{end, is_read, is_write};
 
 /// It takes two concurrent updates to lose one.

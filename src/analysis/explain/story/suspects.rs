@@ -6,13 +6,13 @@ use std::collections::BTreeSet;
 use splitbrain_checkers::history::{Function, Name, Operation, Outcome, Time};
 use splitbrain_sandbox::hosts::CLIENTS;
 
-use super::faults::{Fault, LAG};
 use super::outage::hang_before_faults;
 use super::record::{Record, is_at};
 use super::stall::Stall;
 use super::subject::Subject;
 use super::trail::Trail;
 use super::values::{is_removal, shows};
+use crate::cluster::faults::{Fault, LAG};
 use crate::input::describe::{end, is_read, is_routed};
 use crate::judge::checks::Role;
 
@@ -87,7 +87,7 @@ impl<'s, 'r> Route<'s, 'r> {
         let (trail, holders) = (&subject.trail, &record.holders);
         // Only the leader says which node served a transaction, or a request to a sharded cluster.
         let is_placed = |it: &Operation| {
-            let is_sharded = !record.run.measurements.shard_leaders.is_empty();
+            let is_sharded = record.run.cluster.has_shard_leaders();
             let is_forwarded = is_routed(it) || is_sharded && it.f != Function::ReplicaRead;
             it.node.is_some() && !(is_forwarded && record.leaders(it.invoke).is_empty())
         };

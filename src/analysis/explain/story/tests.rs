@@ -38,7 +38,7 @@ impl Scene {
 
     /// Isolates n1 from 100 to 200.
     fn partition(mut self) -> Scene {
-        self.0.partition_records.push(synthetic::fault_window(100, 200));
+        self.0.cluster.partitions.push(synthetic::fault_window(100, 200));
         self
     }
 
@@ -51,12 +51,12 @@ impl Scene {
             "pulse": { "wanted": 1, "kept": 1 },
             "effect": { "dropped": (kind == "power-cut").then_some(dropped) },
         });
-        self.0.faults.push(serde_json::from_value(record).unwrap());
+        self.0.cluster.faults.push(serde_json::from_value(record).unwrap());
         self
     }
 
     fn leader(mut self, node: &str, term: Range<u64>) -> Scene {
-        let samples = &mut self.0.measurements.leaders;
+        let samples = &mut self.0.cluster.samples;
         samples.extend((0..400).step_by(5).map(|time| LeaderSample {
             asked: Time(time),
             responded: Time(time),
@@ -74,7 +74,7 @@ impl Scene {
 
     /// The samples so far become those of shards.
     fn sharded(mut self) -> Scene {
-        self.0.measurements.shard_leaders = std::mem::take(&mut self.0.measurements.leaders);
+        self.0.cluster.shard_samples = std::mem::take(&mut self.0.cluster.samples);
         self
     }
 
@@ -176,7 +176,7 @@ fn a_split_brain_needs_two_leaders_that_write_across_a_verified_partition() {
     assert_eq!(scene(&BOTH_WRITE.replace("131", "131 info")).failover(210).patterns(), [Rollback]);
     assert_eq!(scene(BOTH_WRITE).leader("n1", 0..400).leader("n2", 0..400).patterns(), []);
     let mut leaking = scene(BOTH_WRITE).failover(210);
-    leaking.0.partition_records[0].proof = Verification::Missing { reason: "leak".into() };
+    leaking.0.cluster.partitions[0].proof = Verification::Missing { reason: "leak".into() };
     assert_eq!(leaking.patterns(), []);
     let later = format!("{BOTH_WRITE}; 2 write@y 1 310..311; 2 read@y -> nil 320..321");
     assert_eq!(Scene::of(&later).partition().failover(210).loses(3).patterns(), []);
@@ -206,7 +206,7 @@ fn only_the_failover_of_its_own_shard_explains_a_lost_write() {
 fn a_leader_that_returns_after_the_heal_has_its_step() {
     let scene = Scene::of("2 write 1 150..151; 1 read -> nil 300..301").partition();
     let mut scene = scene.leader("n1", 0..400).leader("n2", 120..230);
-    let samples = scene.0.measurements.leaders.iter_mut();
+    let samples = scene.0.cluster.samples.iter_mut();
     for sample in samples.filter(|it| (110..240).contains(&it.asked.0)) {
         sample.leader.take_if(|it| it.as_str() == "n1");
     }
@@ -237,7 +237,7 @@ fn a_leader_that_reads_stale_while_healthy_is_not_blamed_for_being_deposed() {
 fn a_violation_before_any_fault_has_its_operation_and_is_told_apart() {
     let cached = format!("1 write@y 1 20..21; 1 read@y -> nil 30..31; {STALE_AT_N1}");
     let scene = Scene::of(&cached).partition().violates("linearizable", &[0, 3, 4]);
-    let early = "the linearizable check was first violated before any fault, when n1 served \
+    let early = "the linearizable check was violated before any fault, when n1 served \
                  r -> nil on y; the other steps show a later violation";
     assert!(scene.texts().iter().any(|it| it.ends_with(early)), "{:#?}", scene.texts());
     assert!(needs_no_fault(&scene.0, "linearizable"));
@@ -279,7 +279,7 @@ fn unsynced_data_is_lost_in_the_power_cut_itself() {
     assert_eq!(cut(GONE, ALL).fault("kill", ALL, 60..70).patterns(), []);
     assert_eq!(cut(&format!("{GONE}; 1 read -> 1 150..151"), ALL).loses(0).patterns(), []);
     let mut harmless = cut(GONE, ALL);
-    harmless.0.faults[0].set_effect(Default::default());
+    harmless.0.cluster.faults[0].set_effect(Default::default());
     assert_eq!(harmless.patterns(), []);
 }
 
@@ -389,7 +389,7 @@ fn a_pass_has_steps_and_no_pattern() {
 fn a_heal_precedes_only_a_read_that_began_after_it_was_complete() {
     for (read, is_healed) in [("195..205", false), ("205..215", false), ("215..220", true)] {
         let mut scene = Scene::of(&STALE_AT_N1.replace("150..151", read)).partition();
-        scene.0.partition_records[0].healed = Some(Time(210));
+        scene.0.cluster.partitions[0].healed = Some(Time(210));
         assert_eq!(scene.kinds().contains(&EventKind::Heal), is_healed, "{read}");
         assert_eq!(scene.story().steps.pop().unwrap().cluster.blocked.is_empty(), is_healed);
     }
@@ -406,7 +406,7 @@ fn a_write_between_two_leader_samples_shares_the_step_of_the_election() {
     assert_eq!(step.event.text, format!("{election}; concurrently, {write}"));
     assert!(step.cluster.nodes[1].leader);
     let mut sparse = scene("130..131");
-    sparse.0.measurements.leaders.retain(|it| !(100..120).contains(&it.asked.0));
+    sparse.0.cluster.samples.retain(|it| !(100..120).contains(&it.asked.0));
     assert_eq!(sparse.texts()[2], format!("by this time, {election}"));
 }
 
@@ -414,7 +414,7 @@ fn a_write_between_two_leader_samples_shares_the_step_of_the_election() {
 fn a_write_during_an_injection_is_concurrent_with_it() {
     for (write, overlaps) in [("80..85", false), ("85..95", true), ("95..105", true)] {
         let mut scene = Scene::of(&STALE_AT_N1.replace("130..131", write)).partition();
-        scene.0.partition_records[0].commanded = Time(90);
+        scene.0.cluster.partitions[0].commanded = Time(90);
         assert_eq!(scene.texts()[2].starts_with("concurrently, "), overlaps, "{write}");
     }
 }

@@ -19,6 +19,7 @@ mod timing;
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
+pub(crate) use run::has_early_loss;
 pub use run::of_run;
 use serde::Serialize;
 use splitbrain_checkers::checker::{Checker, Options};

@@ -18,7 +18,7 @@ pub fn of_run(data: &RunData) -> Vec<Violation> {
     if findings.is_empty() {
         return Vec::new();
     }
-    let mut locator = Locator::new(data.answered(), &data.partitions);
+    let mut locator = Locator::new(data.answered(), &data.cluster.windows);
     if data.findings.iter().any(CheckResult::shows_loss) {
         add_lost_writes(&mut locator, data);
     }
@@ -96,4 +96,17 @@ fn add_processes(locator: &mut Locator<'_>, data: &RunData, result: &CheckResult
         }
         _ => {}
     }
+}
+
+/// Whether a violation before the first fault involves a write that is lost.
+pub(crate) fn has_early_loss(run: &RunData) -> bool {
+    let first_fault = run.cluster.healthy_until();
+    let is_lost = |it: &Operation| run.durability.lost_writes.contains(&it.index);
+    let operations = &run.answered().operations;
+    let mut early = run.diagnosis.violations.iter().take_while(|it| it.time < first_fault);
+    early.any(|it| match &it.proof {
+        Proof::Stale { missed, .. } => is_lost(&operations[*missed]),
+        Proof::Witness { witness, .. } => witness.operations.iter().any(is_lost),
+        _ => false,
+    })
 }

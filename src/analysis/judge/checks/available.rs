@@ -15,8 +15,8 @@ use splitbrain_checkers::partition::Partition;
 use splitbrain_spec::Check;
 
 use super::{CheckDef, CheckResult, Context, Evidence, Label, Listing, Rank, Role};
+use crate::cluster::windows::is_silenced;
 use crate::input::recorded::Recorded;
-use crate::input::window::is_silenced;
 use crate::unknown::partitions;
 
 pub(crate) static AVAILABLE: CheckDef = CheckDef {
@@ -40,7 +40,8 @@ pub(crate) static AVAILABLE: CheckDef = CheckDef {
 fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let (measured, finding) =
         context.prefix.as_ref().map_or(&context.availability, |it| &it.availability);
-    let cause = partitions::of_availability(&context.recorded.plan, &context.windows, measured);
+    let cause =
+        partitions::of_availability(&context.recorded.plan, &context.cluster.windows, measured);
     Some(CheckResult { cause: Some(cause), ..CheckResult::new(def, finding.clone()) })
 }
 

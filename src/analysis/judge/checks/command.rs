@@ -29,7 +29,7 @@ pub(crate) static COMMAND: CheckDef = CheckDef {
     rank: |_, _| Rank::Exit,
     run: |_, context| {
         let command = context.processes.command.as_ref()?;
-        let result = command.check(&context.windows);
+        let result = command.check(&context.cluster.windows);
         let assertion = result.validity.is_invalid().then(|| command.quote()).flatten();
         Some(CheckResult { assertion, ..result })
     },
@@ -279,7 +279,7 @@ mod tests {
         let mut command = data.diagnosis.command.unwrap();
         assert!(matches!(command.check(&[]).validity, Validity::Unknown { .. }));
         command.record = None;
-        assert!(matches!(command.check(&data.partitions).validity, Validity::Unknown { .. }));
+        assert!(matches!(command.check(&data.cluster.windows).validity, Validity::Unknown { .. }));
     }
 
     #[test]
@@ -287,10 +287,10 @@ mod tests {
         let data = run(60_000, CommandStatus::Code(0));
         let mut command = data.diagnosis.command.unwrap();
         command.record.as_mut().unwrap().ended.as_mut().unwrap().reached_node = Some(false);
-        assert!(matches!(command.check(&data.partitions).validity, Validity::Unknown { .. }));
+        assert!(matches!(command.check(&data.cluster.windows).validity, Validity::Unknown { .. }));
         command.may_be_idle = true;
-        assert!(command.check(&data.partitions).validity.is_valid());
-        assert!(command.warnings(&data.partitions)[0].message.contains(UNSENT));
+        assert!(command.check(&data.cluster.windows).validity.is_valid());
+        assert!(command.warnings(&data.cluster.windows)[0].message.contains(UNSENT));
     }
 
     #[test]
@@ -302,7 +302,7 @@ mod tests {
             let started = Time(idle_second * 1_000_000_000);
             let ended = Ended { reached_node: Some(false), ..command.ended().unwrap().clone() };
             command.record.as_mut().unwrap().earlier.push(Execution { started, ended });
-            command.check(&data.partitions).validity.is_valid()
+            command.check(&data.cluster.windows).validity.is_valid()
         };
         assert_eq!([holds(60_000, 1), holds(14_000, 1), holds(60_000, 14)], [true, false, false]);
     }
@@ -331,7 +331,7 @@ mod tests {
         let warnings = |millisecond, must_see_all_faults| {
             let data = run(millisecond, CommandStatus::Code(0));
             let command = CommandRun { must_see_all_faults, ..data.diagnosis.command.unwrap() };
-            command.warnings(&data.partitions).len()
+            command.warnings(&data.cluster.windows).len()
         };
         assert_eq!([8_000, 17_000, 60_000].map(|it| warnings(it, true)), [0, 1, 0]);
         assert_eq!([8_000, 17_000, 60_000].map(|it| warnings(it, false)), [1, 1, 0]);

@@ -72,7 +72,7 @@ impl<'r> Run<'r> {
         Run {
             plan: &context.recorded.plan,
             history: context.history(),
-            windows: &context.windows,
+            windows: &context.cluster.windows,
             faults: &context.recorded.faults,
             is_complete: context.gaps.incomplete.is_none() || context.gaps.is_settled,
         }

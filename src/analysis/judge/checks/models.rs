@@ -121,7 +121,7 @@ fn unexplained_failure(context: &Context<'_>) -> Option<String> {
     let operations = &context.history().operations;
     let describe =
         |check: &Operation| format!("{} at {}", failed_invariant::describe(check), check.invoke);
-    if let Some(check) = failed_invariant::find(operations, &context.windows, faults) {
+    if let Some(check) = failed_invariant::find(operations, &context.cluster.windows, faults) {
         return Some(format!("{}, without a fault", describe(check)));
     }
     failed_invariant::find_assertion(operations)

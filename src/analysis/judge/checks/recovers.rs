@@ -118,7 +118,7 @@ fn of_probes(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResul
     };
     let recovery = recovery.as_ref().filter(|_| client::stuck(context).is_none())?;
     let (plan, history) = (&context.recorded.plan, context.history());
-    let first_fault = context.windows.iter().map(|window| window.commanded).min();
+    let first_fault = context.cluster.windows.iter().map(|window| window.commanded).min();
     let doubt = damage(&context.processes.exits, &context.recorded.faults)
         .map(|reason| Cause::DamagedNode.doubt(format!("It may need an operator after {reason}")))
         .or_else(|| may_be_refusals(recovery, context, first_fault.unwrap_or(Time::MAX)))
@@ -140,7 +140,7 @@ fn of_invariant(recovery: &Recovery, context: &Context<'_>) -> Option<String> {
     let since = recovery.outages.iter().map(|it| it.last_served).min()?;
     let operations = &context.history().operations;
     let later = &operations[operations.partition_point(|it| it.invoke < since)..];
-    let check = failed_invariant::find(later, &context.windows, &[])?;
+    let check = failed_invariant::find(later, &context.cluster.windows, &[])?;
     recovery.outages.iter().all(|it| it.service == Service::Reads).then(|| {
         format!(
             "{}, and kept failing while the commands were served",
@@ -154,7 +154,7 @@ fn of_invariant(recovery: &Recovery, context: &Context<'_>) -> Option<String> {
 fn may_be_refusals(recovery: &Recovery, context: &Context<'_>, first_fault: Time) -> Option<Doubt> {
     let workload = &context.recorded.plan.workload;
     let code = workload.code()?;
-    let mut usual = exceptions::all(&context.history().operations, &context.windows);
+    let mut usual = exceptions::all(&context.history().operations, &context.cluster.windows);
     usual.retain(|it| {
         can_be_refused(workload.data_type, &it.first.f)
             && (end(it.first) < first_fault || it.is_ambiguous())

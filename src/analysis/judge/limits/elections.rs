@@ -4,7 +4,6 @@
 use splitbrain_spec::workload::expect::Amount;
 
 use super::measure::{Answer, Measured};
-use crate::measure::succession::Succession;
 use crate::run_data::RunData;
 use crate::unknown::Cause;
 
@@ -12,11 +11,11 @@ use crate::unknown::Cause;
 const SHOWN: usize = 3;
 
 pub(super) fn elections(run: &RunData) -> Answer {
-    let is_sharded = !run.measurements.shard_leaders.is_empty();
+    let is_sharded = run.cluster.has_shard_leaders();
     if !is_sharded && run.plan.target.traits.sharded == Some(true) {
         return Err(Cause::UnobservedLeader.doubt("the leaders of the shards were not observed"));
     }
-    let succession = Succession::of_all_shards(run);
+    let succession = run.cluster.succession_of_all_shards(&run.history);
     let first = succession.first.as_ref();
     let first = first.ok_or(Cause::UnobservedLeader.doubt("no leader was observed"))?;
     let elected =

@@ -156,7 +156,7 @@ fn within(
     delays: &Delays,
 ) -> Answer {
     let named = match window {
-        LatencyWindow::BeforeFaults if run.partitions.is_empty() => LatencyWindow::WholeRun,
+        LatencyWindow::BeforeFaults if run.cluster.windows.is_empty() => LatencyWindow::WholeRun,
         window => window,
     };
     let spans = Periods::from_iter(spans.iter().cloned());
@@ -173,7 +173,7 @@ fn within(
         let mostly_failed = found * 2 < counted.count();
         let cause = match window {
             _ if mostly_failed => Cause::EmptyScope,
-            LatencyWindow::BeforeFaults if !run.partitions.is_empty() => {
+            LatencyWindow::BeforeFaults if !run.cluster.windows.is_empty() => {
                 Cause::FewBaselineOperations { found, needed }
             }
             _ => Cause::FewOperations { found, needed },

@@ -56,7 +56,7 @@ fn acknowledgements(run: &RunData, indices: &[u64]) -> Vec<Time> {
 }
 
 fn fault_periods(run: &RunData) -> Vec<Range<Time>> {
-    run.partitions.iter().map(|it| it.commanded..it.heal_commanded).collect()
+    run.cluster.windows.iter().map(|it| it.commanded..it.heal_commanded).collect()
 }
 
 /// Why more may be lost than was counted. In the runs up to 0.3.0, diverged replicas are such a reason only where

@@ -147,7 +147,7 @@ pub(super) fn worst(all: impl Iterator<Item = Answer>, worse: Ordering) -> Answe
 }
 
 pub(super) fn needs_fault(run: &RunData) -> Result<(), Doubt> {
-    if run.partitions.is_empty() {
+    if run.cluster.windows.is_empty() {
         Err(Cause::NoFault.doubt("the run had no fault"))
     } else {
         Ok(())
@@ -158,7 +158,7 @@ pub(super) fn needs_fault(run: &RunData) -> Result<(), Doubt> {
 pub fn doubt(run: &RunData) -> Option<Doubt> {
     // The share of unverified random faults decides the outcome by itself.
     let is_random = |number: usize| run.fault_stats.get(number - 1).is_some_and(|it| it.is_random);
-    let unproven = run.partitions.iter().zip(1..).find_map(|(cut, number)| match &cut.proof {
+    let unproven = run.cluster.windows.iter().zip(1..).find_map(|(cut, number)| match &cut.proof {
         Proof::Missing { reason } if !is_random(number) => Some(
             Cause::UnverifiedFault(None)
                 .doubt(format!("partition {number} is unverified: {reason}")),
@@ -181,7 +181,7 @@ fn available(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
         let place =
             format!("{node} answered {answered} {class} in {} {}", run.stretch(), partition + 1);
         if answered.level() == Level::TooFew {
-            let cause = of_unrated(&run.plan, &run.partitions[partition], &run.availability);
+            let cause = of_unrated(&run.plan, &run.cluster.windows[partition], &run.availability);
             return Some(Err(cause.doubt(format!("{place}: too few operations"))));
         }
         let amount =

@@ -96,8 +96,9 @@ pub fn judge(limit: &Limit, run: &RunData) -> LimitView {
 
 /// The timers that the recipe has shortened, on which a time under faults depends.
 fn short_timers(limit: &Limit, run: &RunData) -> Option<String> {
-    let is_of_faults =
-        limit.figure.unit == Unit::Duration && !run.partitions.is_empty() && !limit.omits_faults();
+    let is_of_faults = limit.figure.unit == Unit::Duration
+        && !run.cluster.windows.is_empty()
+        && !limit.omits_faults();
     let timers = run.plan.target.config.deviations.iter().filter(|it| it.is_timer && is_of_faults);
     let timers = Vec::from_iter(timers.map(|it| format!("{}={}", it.label, it.value)));
     (!timers.is_empty()).then(|| format!("with shortened timers ({})", timers.join(", ")))
@@ -105,7 +106,7 @@ fn short_timers(limit: &Limit, run: &RunData) -> Option<String> {
 
 /// What the limit leaves out, although its name suggests that it counts.
 fn omission(limit: &Limit, run: &RunData, scope: &Scope) -> Option<String> {
-    if run.partitions.is_empty() || !limit.figure.may_count_stopped() || limit.omits_faults() {
+    if run.cluster.windows.is_empty() || !limit.figure.may_count_stopped() || limit.omits_faults() {
         return None;
     }
     let left_out = match limit.figure.quantity {
@@ -279,14 +280,14 @@ mod tests {
             recovery.after_cut = FirstSuccess::Never { attempted: 12 };
         }
         let mut kill = crate::synthetic::cost::slow(0, 5);
-        (kill.fault, kill.began) = ("kill".into(), run.partitions[0].began);
-        run.faults.push(kill);
+        (kill.fault, kill.began) = ("kill".into(), run.cluster.windows[0].began);
+        run.cluster.faults.push(kill);
         for (killed, expected) in [
             (vec!["n2"], Held::Valid),
             (vec!["n3"], Held::Invalid),
             (vec!["n2", "n3"], Held::Unknown),
         ] {
-            run.faults[0].nodes = killed.iter().map(|&node| node.into()).collect();
+            run.cluster.faults[0].nodes = killed.iter().map(|&node| node.into()).collect();
             assert_eq!(judged("failover<1s", &run).0, expected, "{killed:?}");
         }
     }
@@ -299,14 +300,15 @@ mod tests {
         let mut run = synthetic::consistent();
         run.history.operations.iter_mut().for_each(change);
         let (nodes, settings) = (run.plan.target.nodes.database_names(), Default::default());
-        run.availability = availability::check(&run.history, &run.partitions, &nodes, &settings).0;
+        run.availability =
+            availability::check(&run.history, &run.cluster.windows, &nodes, &settings).0;
         run
     }
 
     #[test]
     fn a_latency_limit_covers_the_window_that_it_names() {
         let mut run = with_real_windows();
-        let heal = run.partitions[0].heal_commanded;
+        let heal = run.cluster.windows[0].heal_commanded;
         let later = run.history.operations.iter_mut().filter(|it| it.invoke >= heal);
         for operation in later.filter(|it| it.answered()) {
             operation.complete = Some(operation.invoke + Duration::from_millis(600));
@@ -337,7 +339,7 @@ mod tests {
     #[test]
     fn timeouts_count_in_a_latency_window() {
         let mut run = with_real_windows();
-        let (heal, timeout) = (run.partitions[0].heal_commanded, run.plan.workload.timeout);
+        let (heal, timeout) = (run.cluster.windows[0].heal_commanded, run.plan.workload.timeout);
         for operation in run.history.operations.iter_mut().filter(|it| it.invoke >= heal) {
             (operation.outcome, operation.complete) =
                 (Outcome::Info, Some(operation.invoke + timeout));
@@ -374,7 +376,7 @@ mod tests {
             (Held::Unknown, true),
             "{measured}"
         );
-        run.partitions.clear();
+        run.cluster.windows.clear();
         assert_eq!(judged("available>=99%", &run).0, Held::Unknown);
         run.convergence = None;
         run.promises = None;

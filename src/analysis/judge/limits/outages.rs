@@ -42,7 +42,7 @@ impl<'a> Outage<'a> {
     /// `writes at n2 from 12.874 s`. An outage starts with its first failed request, which can precede the fault.
     fn place(&self, run: &RunData) -> String {
         let Range { start, end } = self.during;
-        let is_early = run.partitions.iter().any(|it| {
+        let is_early = run.cluster.windows.iter().any(|it| {
             start < it.began
                 && it.began < end
                 && it.commanded <= start + run.availability.latency_bound
@@ -71,7 +71,7 @@ impl<'a> Outage<'a> {
     fn by_fault(self, run: &RunData) -> Vec<Outage<'a>> {
         let Range { mut start, end } = self.during.clone();
         let earliest = start + run.availability.latency_bound;
-        let faults = || run.partitions.iter().map(|window| window.commanded);
+        let faults = || run.cluster.windows.iter().map(|window| window.commanded);
         let ends = faults().filter(|it| earliest < *it && *it < end).chain([end]);
         let part = |end: Time| {
             let during = std::mem::replace(&mut start, end)..end;
@@ -99,7 +99,7 @@ fn covered<'a>(run: &'a RunData, scope: &Scope, all: &Outages) -> Result<Vec<Out
     let unexplained = |outage: Outage<'a>| {
         let Outage { node, class, is_partial, .. } = outage;
         let Range { start, end } = outage.during;
-        let windows = run.partitions.iter().enumerate();
+        let windows = run.cluster.windows.iter().enumerate();
         let overlapping = windows.filter(|(_, it)| it.began < end && start < it.heal_commanded);
         let isolations = overlapping.filter(|&(partition, window)| {
             let row = run.availability.row(Period::Cut { partition }, node, class);
@@ -161,7 +161,7 @@ pub(super) fn mttr(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
     let outages = scope.outages(run);
     let running = covered(run, scope, &outages)?.into_iter().flat_map(|part| {
         let node = part.node;
-        let stops = run.faults.iter().filter(move |fault| fault.silences(node));
+        let stops = run.cluster.faults.iter().filter(move |fault| fault.silences(node));
         part.without(stops.map(|fault| fault.began..fault.heal_commanded))
     });
     let running = Vec::from_iter(running);
@@ -173,7 +173,7 @@ pub(super) fn mttr(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
         }
     }
     let total: Duration = faults.values().filter_map(|cells| cells.values().max()).sum();
-    let all = text::count(run.partitions.len(), "fault", "faults");
+    let all = text::count(run.cluster.windows.len(), "fault", "faults");
     Ok(Measured {
         amount: (total / faults.len().max(1) as u32).into(),
         place: format!("{} of {all} caused an outage", faults.len()),
@@ -210,9 +210,9 @@ fn ongoing(outages: &Outages, scope: &Scope) -> Option<Doubt> {
 /// Describes an outage whose end the next fault hides.
 fn cut_short(run: &RunData, outages: &[Outage]) -> Option<Doubt> {
     outages.iter().filter(|it| it.during.end < it.end).find_map(|outage| {
-        let fault = run.partitions.iter().rposition(|it| it.commanded <= outage.during.end)?;
+        let fault = run.cluster.windows.iter().rposition(|it| it.commanded <= outage.during.end)?;
         // The fault itself fails the operations that are in flight.
-        let in_flight = run.partitions[fault].commanded - run.availability.latency_bound;
+        let in_flight = run.cluster.windows[fault].commanded - run.availability.latency_bound;
         (outage.during.start < in_flight).then(|| {
             let (kind, number) = (run.stretch(), fault + 1);
             Cause::ShortRest.doubt(format!("an outage lasted into {kind} {number}"))

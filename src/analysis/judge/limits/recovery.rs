@@ -14,10 +14,10 @@ use super::delays::Delays;
 use super::leader;
 use super::measure::{Answer, Measured, needs_fault, worst};
 use super::scope::{Scope, has_partition, may_depose, touches};
+use crate::cluster::succession::Succession;
+use crate::cluster::windows::{faults_of, is_silenced};
 use crate::input::periods::Periods;
-use crate::input::window::{faults_of, is_silenced};
 use crate::measure::downtime::Estimate;
-use crate::measure::succession::Succession;
 use crate::run_data::RunData;
 use crate::unknown::{Cause, Doubt};
 
@@ -71,7 +71,7 @@ fn until_served(
     let cause = match since {
         Since::Start if run.plan.target.traits.failover == Some(false) => Cause::NoFailover,
         Since::Start => Cause::ShortFault,
-        _ if partition + 1 < run.partitions.len() => Cause::ShortRest,
+        _ if partition + 1 < run.cluster.windows.len() => Cause::ShortRest,
         _ => Cause::ShortRecovery,
     };
     match success {
@@ -134,8 +134,8 @@ pub(super) fn failover(run: &RunData, scope: &Scope, delays: &Delays) -> Answer 
     needs_fault(run)?;
     let outages = scope.outages(run);
     let after_restarts =
-        LazyCell::new(|| run.availability.failovers(&run.history, &run.partitions));
-    let succession = Succession::of_all_shards(run);
+        LazyCell::new(|| run.availability.failovers(&run.history, &run.cluster.windows));
+    let succession = run.cluster.succession_of_all_shards(&run.history);
     let is_failover = |(position, window): (usize, &Partition)| {
         let leaders = Vec::from_iter(leader::all_before(run, window));
         leaders.is_empty()
@@ -143,7 +143,7 @@ pub(super) fn failover(run: &RunData, scope: &Scope, delays: &Delays) -> Answer 
             || succession.during(window).is_some()
             || stops_serving(run, scope, &outages, position)
     };
-    let counts = Vec::from_iter(run.partitions.iter().enumerate().map(is_failover));
+    let counts = Vec::from_iter(run.cluster.windows.iter().enumerate().map(is_failover));
     if !counts.contains(&true) {
         return Err(Cause::SparedLeader.doubt(SPARED));
     }
@@ -152,10 +152,10 @@ pub(super) fn failover(run: &RunData, scope: &Scope, delays: &Delays) -> Answer 
         counts[it.partition]
             && classes.contains(&it.class)
             && scope.covers(it.partition, &it.node, it.class)
-            && !is_silenced(&run.faults, &run.partitions[it.partition], &it.node)
+            && !is_silenced(&run.cluster.faults, &run.cluster.windows[it.partition], &it.node)
     });
     let times = covered.map(|recovery| {
-        let window = &run.partitions[recovery.partition];
+        let window = &run.cluster.windows[recovery.partition];
         if has_partition(run, window) || !stops_a_node(run, window) {
             return until_served(
                 run,
@@ -170,7 +170,7 @@ pub(super) fn failover(run: &RunData, scope: &Scope, delays: &Delays) -> Answer 
                 == (recovery.partition, &recovery.node, recovery.class)
         };
         let (recovery, since, start) =
-            match faults_of(&run.faults, window).all(|fault| fault.is_brief()) {
+            match faults_of(&run.cluster.faults, window).all(|fault| fault.is_brief()) {
                 true => {
                     let own = after_restarts.iter().find(is_same).unwrap_or(recovery);
                     (own, Since::Restart, window.heal_commanded)
@@ -188,14 +188,15 @@ pub(super) fn failover(run: &RunData, scope: &Scope, delays: &Delays) -> Answer 
 
 /// Whether all running nodes of the scope had an outage at the same time during this fault.
 fn stops_serving(run: &RunData, scope: &Scope, outages: &Outages, position: usize) -> bool {
-    let window = &run.partitions[position];
+    let window = &run.cluster.windows[position];
     // A restart is over when it begins, and its outage follows.
-    let next = run.partitions.get(position + 1).map_or(Time::MAX, |it| it.commanded);
-    let is_brief = window.cut.is_empty() && faults_of(&run.faults, window).all(|it| it.is_brief());
+    let next = run.cluster.windows.get(position + 1).map_or(Time::MAX, |it| it.commanded);
+    let is_brief =
+        window.cut.is_empty() && faults_of(&run.cluster.faults, window).all(|it| it.is_brief());
     let period = window.commanded..if is_brief { next } else { window.heal_commanded };
     run.availability.classes.iter().any(|&class| {
         let nodes = run.availability.nodes.iter().filter(|node| {
-            scope.covers(position, node, class) && !is_silenced(&run.faults, window, node)
+            scope.covers(position, node, class) && !is_silenced(&run.cluster.faults, window, node)
         });
         let each = nodes.map(|node| {
             Periods::from_iter(outages.spans(node, class).iter().map(|it| it.from..it.to))
@@ -206,7 +207,8 @@ fn stops_serving(run: &RunData, scope: &Scope, outages: &Outages, position: usiz
 }
 
 fn stops_a_node(run: &RunData, window: &Partition) -> bool {
-    faults_of(&run.faults, window).any(|fault| fault.nodes.iter().any(|node| fault.silences(node)))
+    faults_of(&run.cluster.faults, window)
+        .any(|fault| fault.nodes.iter().any(|node| fault.silences(node)))
 }
 
 /// Why the run may have had no failover. Faults that hit every replica have hit the leader too.
@@ -215,12 +217,14 @@ fn spared_leader(run: &RunData, succession: &Succession) -> Option<Doubt> {
         leader::all_before(run, window).any(|it| may_depose(run, window, it))
             || succession.during(window).is_some()
     };
-    let is_hit = |node: &Name| run.partitions.iter().any(|window| may_depose(run, window, node));
-    if run.partitions.iter().any(hits_leader) || run.plan.target.nodes.replicas().iter().all(is_hit)
+    let is_hit =
+        |node: &Name| run.cluster.windows.iter().any(|window| may_depose(run, window, node));
+    if run.cluster.windows.iter().any(hits_leader)
+        || run.plan.target.nodes.replicas().iter().all(is_hit)
     {
         return None;
     }
-    match run.measurements.claims().iter().any(|sample| sample.leader.is_some()) {
+    match !run.cluster.all_claims().is_empty() {
         true => Some(Cause::SparedLeader.doubt(SPARED)),
         false => run
             .plan

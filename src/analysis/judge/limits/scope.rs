@@ -15,7 +15,7 @@ use splitbrain_workload::final_reads::settle_start;
 
 use super::leader;
 use super::stops::Stops;
-use crate::input::window::{faults_of, is_silenced};
+use crate::cluster::windows::{faults_of, is_silenced};
 use crate::measure::downtime::Estimate;
 use crate::run_data::RunData;
 use crate::unknown::{Cause, Doubt};
@@ -49,8 +49,10 @@ impl Scope {
             || stopped == StoppedNodes::Included;
         let (all, mut doubt) = (run.plan.target.nodes.all_names(), None);
         let mut select = |window: Option<&Partition>| -> Vec<Name> {
-            let leader = window
-                .map_or_else(|| leader::at(run, run.history.end), |it| leader::before(run, it));
+            let leader = window.map_or_else(
+                || run.cluster.sole_leader(run.history.end),
+                |it| leader::before(run, it),
+            );
             let mut is_named = |word: &Name, node: &Name| match (Group::of(word, &all), leader) {
                 (None, _) => word == node,
                 (Some(Group::Untouched), _) => window.is_none_or(|it| !touches(run, it, node)),
@@ -65,7 +67,7 @@ impl Scope {
             let is_on_side = |node: &Name| {
                 side.zip(window).is_none_or(|(side, window)| {
                     side_of(run, window, node) == Some(side)
-                        && (counts_stopped || !is_silenced(&run.faults, window, node))
+                        && (counts_stopped || !is_silenced(&run.cluster.faults, window, node))
                 })
             };
             let mut nodes = run.availability.nodes.clone();
@@ -75,7 +77,7 @@ impl Scope {
             });
             nodes
         };
-        let nodes = match &run.partitions[..] {
+        let nodes = match &run.cluster.windows[..] {
             [] => vec![select(None)],
             windows => windows.iter().map(|window| select(Some(window))).collect(),
         };
@@ -132,19 +134,17 @@ impl Scope {
 }
 
 pub(super) fn episode_at(run: &RunData, time: Time) -> usize {
-    run.partitions.partition_point(|window| window.commanded <= time).saturating_sub(1)
+    run.cluster.windows.partition_point(|window| window.commanded <= time).saturating_sub(1)
 }
 
 /// `None` if no side has more than half of the voters.
 fn side_of(run: &RunData, window: &Partition, node: &Name) -> Option<Side> {
     // Without sides, such a partition lists both ends of its links, which are no minority.
-    let is_minority = |fault: &&FaultRecord| fault.nodes.len() * 2 < run.availability.nodes.len();
+    let is_minority = |fault: &&FaultRecord| run.cluster.is_minority(fault.nodes.len());
     if partial_partitions(run, window).filter(is_minority).any(|it| it.nodes.contains(node)) {
         return Some(Side::Minority);
     }
-    let voters = run.plan.target.nodes.topology().voters();
-    let size = |side: &[Name]| side.iter().filter(|node| voters.contains(node)).count();
-    let larger = window.components.iter().find(|side| size(side) * 2 > voters.len())?;
+    let larger = crate::cluster::sides::majority_side(&run.cluster.voters, window)?;
     Some(if larger.contains(node) { Side::Majority } else { Side::Minority })
 }
 
@@ -171,12 +171,12 @@ fn partial_partitions<'a>(
     run: &'a RunData,
     window: &'a Partition,
 ) -> impl Iterator<Item = &'a FaultRecord> {
-    faults_of(&run.faults, window).filter(|fault| fault.fault == PARTITION.name)
+    faults_of(&run.cluster.faults, window).filter(|fault| fault.fault == PARTITION.name)
 }
 
 /// Whether the window gave the cluster a reason to replace this node as a leader.
 pub(super) fn may_depose(run: &RunData, window: &Partition, node: &Name) -> bool {
-    is_silenced(&run.faults, window, node)
+    is_silenced(&run.cluster.faults, window, node)
         || isolates(run, window, node)
         || window.components.len() < 2
             && window.cut.iter().any(|link| link.from == *node || link.to == *node)
@@ -184,5 +184,6 @@ pub(super) fn may_depose(run: &RunData, window: &Partition, node: &Name) -> bool
 }
 
 pub(super) fn touches(run: &RunData, window: &Partition, node: &Name) -> bool {
-    isolates(run, window, node) || faults_of(&run.faults, window).any(|it| it.nodes.contains(node))
+    isolates(run, window, node)
+        || faults_of(&run.cluster.faults, window).any(|it| it.nodes.contains(node))
 }

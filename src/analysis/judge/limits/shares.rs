@@ -33,7 +33,7 @@ fn candidates<'a>(
         let (due, overdue) = (operation.due(), operation.due() + run.availability.latency_bound);
         let decided = operation.complete.map_or(overdue, |complete| complete.min(overdue));
         let stops = stops.entry(node).or_insert_with(|| {
-            let faults = run.faults.iter().filter(|it| it.silences(node) && !it.is_brief());
+            let faults = run.cluster.faults.iter().filter(|it| it.silences(node) && !it.is_brief());
             Periods::from_iter(faults.map(|it| it.commanded..it.heal_commanded))
         });
         let is_covered = decided <= run.history.end
@@ -77,7 +77,7 @@ fn share(
 }
 
 pub(super) fn errors(run: &RunData, scope: &Scope, delays: &Delays) -> Answer {
-    let rule = ServiceRule::new(&run.history.operations, &run.partitions);
+    let rule = ServiceRule::new(&run.history.operations, &run.cluster.windows);
     let failed = |it: &Operation| !rule.is_served_within(it, run.availability.latency_bound);
     let mut measured =
         share(run, &Vec::from_iter(covered(run, scope)), "operations", failed, delays)?;

@@ -11,8 +11,8 @@ use splitbrain_checkers::history::{Name, Operation, Time};
 use splitbrain_spec::workload::expect::StoppedNodes;
 
 use super::scope::Scope;
+use crate::cluster::windows::is_silenced;
 use crate::input::periods::Periods;
-use crate::input::window::is_silenced;
 use crate::measure::downtime::Estimate;
 use crate::run_data::RunData;
 
@@ -57,7 +57,7 @@ impl Stops {
 
 pub(super) fn is_stopped(run: &RunData, window: &Window, node: &Name) -> bool {
     matches!(window.period, Period::Cut { partition }
-        if is_silenced(&run.faults, &run.partitions[partition], node))
+        if is_silenced(&run.cluster.faults, &run.cluster.windows[partition], node))
 }
 
 /// How many of the scope's requests are outside the [parts](Stops::parts) of their windows.
@@ -82,7 +82,7 @@ pub(super) fn left_out(run: &RunData, scope: &Scope) -> usize {
 /// The outages of the service, except those of one shard. They matter only if a node was stopped.
 fn without_service(run: &RunData) -> [Periods; 2] {
     let nodes = &run.availability.nodes;
-    if !run.faults.iter().any(|fault| nodes.iter().any(|node| fault.silences(node))) {
+    if !run.cluster.faults.iter().any(|fault| nodes.iter().any(|node| fault.silences(node))) {
         return Default::default();
     }
     let all = run.downtimes(Estimate::Measured);

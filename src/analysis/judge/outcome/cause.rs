@@ -44,6 +44,41 @@ pub struct FailureCause {
     /// The address of the vendor's documentation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<String>,
+    /// The control runs of `splitbrain explain`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub experiments: Vec<ExperimentRow>,
+}
+
+/// The runs with one change.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExperimentRow {
+    /// `without faults`.
+    pub change: String,
+    /// The runs that failed as the original did. The unchanged ones include the original.
+    pub failed: usize,
+    pub passed: usize,
+    pub other_failures: usize,
+    pub unknown: usize,
+    /// Why the run cannot have this change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub skipped: Option<String>,
+}
+
+impl ExperimentRow {
+    /// `2 failed, 1 passed`.
+    pub fn result(&self) -> String {
+        if let Some(reason) = &self.skipped {
+            return format!("not possible: {reason}");
+        }
+        let counts = [
+            (self.failed, "failed"),
+            (self.other_failures, "failed otherwise"),
+            (self.passed, "passed"),
+            (self.unknown, "unknown"),
+        ];
+        let counts = counts.iter().filter(|(count, _)| *count > 0);
+        Vec::from_iter(counts.map(|(count, words)| format!("{count} {words}"))).join(", ")
+    }
 }
 
 impl FailureCause {

@@ -60,11 +60,12 @@ fn run(interval: u64, mut reply: impl FnMut(&str, u64, u64) -> Reply) -> RunData
             });
         }
     }
-    run.partitions = FAULTS.map(|it| synthetic::fault_window(at(it.start).0, at(it.end).0)).into();
-    run.partition_records = run.partitions.clone();
+    run.cluster.windows =
+        FAULTS.map(|it| synthetic::fault_window(at(it.start).0, at(it.end).0)).into();
+    run.cluster.partitions = run.cluster.windows.clone();
     let nodes = NODES.map(Name::from);
     run.availability =
-        availability::check(&run.history, &run.partitions, &nodes, &Default::default()).0;
+        availability::check(&run.history, &run.cluster.windows, &nodes, &Default::default()).0;
     run
 }
 

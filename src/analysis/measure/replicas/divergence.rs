@@ -79,6 +79,10 @@ pub fn by_node(finals: &Convergence, data_type: &DataType) -> Vec<Difference> {
 
 /// `n3 differs on 19 keys, n1 differs on 1 key`.
 pub fn in_words(differences: &[Difference]) -> String {
+    // A set that lacks nothing differs only because another one does.
+    let has_missing = differences.iter().any(|it| it.missing > 0);
+    let differences =
+        Vec::from_iter(differences.iter().filter(|it| it.missing > 0 || !has_missing));
     let named = differences.iter().take(NAMED).map(|it| format!("{} {}", it.node, it.in_words()));
     let others =
         (differences.len() > NAMED).then(|| format!("and {} more", differences.len() - NAMED));

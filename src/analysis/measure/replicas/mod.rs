@@ -42,7 +42,7 @@ use splitbrain_workload::final_reads::{READ_REPAIR_MARK, settle_start};
 pub use timing::Heal;
 pub(crate) use unreplicated::is_spread;
 
-use crate::input::leaders::LeaderSpan;
+use crate::cluster::leaders::LeaderSpan;
 use crate::unknown;
 
 /// The faults and the leaders of a run.

@@ -46,7 +46,7 @@ fn compared_with(
 fn recorded(data_type: &str, lines: &str) -> (RunSpec, History, Partition) {
     static BASE: std::sync::LazyLock<(RunSpec, Partition)> = std::sync::LazyLock::new(|| {
         let mut data = synthetic::consistent();
-        (data.plan, data.partitions.remove(0))
+        (data.plan, data.cluster.windows.remove(0))
     });
     let (mut plan, window) = BASE.clone();
     plan.decisions.watches_replicas = true;

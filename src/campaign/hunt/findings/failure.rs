@@ -287,6 +287,14 @@ impl Failure {
         }
     }
 
+    /// As [`is_repeated_by`](Self::is_repeated_by), and a command must also have the same kind of error. One that lacks
+    /// a file may exit with the same code as for its failed assertion.
+    pub fn recurs_as(&self, other: &Failure) -> bool {
+        let [own, its] =
+            [self, other].map(|it| it.command.as_ref().and_then(CommandExit::error_kind));
+        self.is_repeated_by(other) && own == its
+    }
+
     /// Whether `--fail-fast` stops a run at such a failure.
     pub fn is_found_live(&self) -> bool {
         self.role.is_some_and(|role| role.is_model() || role == Role::Command)

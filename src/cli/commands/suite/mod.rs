@@ -152,6 +152,7 @@ fn exit(suite: &TestResult, results: &Path, unwritten: Option<std::io::Error>) -
 fn reject_flags_of_single_runs(arguments: &RunArgs) -> Result<(), Exit> {
     let flags = [
         ("`--show-requests`", arguments.requests.show_requests),
+        ("`--explain`", arguments.explain),
         ("`--cuts-per-year`", arguments.cuts_per_year.is_some()),
     ];
     match &Vec::from_iter(flags.iter().filter(|it| it.1).map(|it| it.0))[..] {

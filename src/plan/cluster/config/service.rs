@@ -75,9 +75,9 @@ const LOG: Schema = Schema {
 
 #[derive(Debug, Clone)]
 pub struct Service {
-    pub(super) name: String,
+    pub name: String,
     /// Of the user's files. The first service that names a `file` also gives the syntax of that.
-    pub(super) syntax: Syntax,
+    pub syntax: Syntax,
     pub(super) destination: Destination,
     /// If not empty, the only options that it has.
     pub(super) names: Vec<String>,

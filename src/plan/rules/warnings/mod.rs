@@ -4,12 +4,14 @@ mod consistency;
 mod downtime;
 mod hits;
 mod leader;
+mod predictions;
 mod requests;
 mod samples;
 
 use std::time::Duration;
 
 use hits::{Hit, hits};
+pub use predictions::predictions;
 use splitbrain_spec::config::remedy::{ActualSettings, Ineffective};
 use splitbrain_spec::workload::expect;
 use splitbrain_spec::workload::expect::{Limit, Quantity};

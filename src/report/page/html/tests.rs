@@ -101,7 +101,7 @@ fn the_chart_data_is_json_of_the_run() {
     let json = &page[start..start + page[start..].find("</script>").unwrap()];
     let value: serde_json::Value = serde_json::from_str(json).unwrap();
     assert_eq!(value["nodes"].as_array().unwrap().len(), 3);
-    assert_eq!(value["faults"][0]["name"], data.partitions[0].name);
+    assert_eq!(value["faults"][0]["name"], data.cluster.windows[0].name);
     assert_eq!(value["violations"].as_array().unwrap().len(), 2);
 }
 
@@ -128,7 +128,7 @@ fn what_is_missing_is_said() {
     let mut data = synthetic::consistent();
     data.convergence = None;
     data.links.clear();
-    data.partitions.clear();
+    data.cluster.windows.clear();
     assert!(html(&data).unwrap().contains("the run ended before it was verified"));
     data.phases.retain(|phase| phase.name != "partition");
     data.availability = Default::default();
@@ -251,7 +251,7 @@ fn a_run_without_operations_has_a_page() {
     let mut data = synthetic::consistent();
     data.history = Default::default();
     data.availability = Default::default();
-    data.partitions.clear();
+    data.cluster.windows.clear();
     data.phases.clear();
     assert_eq!(ill_formed(&html(&data).unwrap()), None);
 }

@@ -57,8 +57,8 @@ fn what_may_still_happen_has_no_end() {
 #[test]
 fn hostile_text_stays_text() {
     let mut data = synthetic::stale_reads();
-    data.partitions[0].name = "<script>alert(1)</script>".to_string();
-    data.partitions[0].components.clear();
+    data.cluster.windows[0].name = "<script>alert(1)</script>".to_string();
+    data.cluster.windows[0].components.clear();
     let svg = drawn(&data);
     assert!(svg.contains("&lt;script") && !svg.contains("<script"), "{svg}");
     assert_eq!(escape("a<b>&\"'\u{7}"), "a&lt;b&gt;&amp;&quot;&#39; ");

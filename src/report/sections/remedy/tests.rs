@@ -207,10 +207,10 @@ fn a_setting_of_the_built_in_clients_is_not_proposed_for_code() {
 #[test]
 fn a_failover_after_a_crash_has_the_remedy_that_prevents_the_loss() {
     let mut data = sentinel_with(["0", "0"]);
-    data.partitions.iter_mut().for_each(|it| it.cut.clear());
+    data.cluster.windows.iter_mut().for_each(|it| it.cut.clear());
     let mut kill = synthetic::cost::slow(0, 5);
     (kill.fault, kill.nodes) = ("kill".into(), vec!["n1".into()]);
-    data.faults.push(kill);
+    data.cluster.faults.push(kill);
     assert_eq!(proposed(&data), None, "no write was lost");
     data.durability.lost = 1;
     assert_eq!(proposed(&data).as_deref(), Some("wait"));
@@ -233,7 +233,7 @@ fn a_divergence_has_a_remedy_only_for_the_writes_of_a_replaced_leader() {
         let mut data = sentinel_with(["0", "0"]);
         data.diagnosis.story.patterns = vec![Pattern::Divergence];
         data.findings[0].anomaly = Some(Anomaly::Divergence);
-        data.measurements.leaders = vec![sample(0, "n1"), sample(8, successor)];
+        data.cluster.samples = vec![sample(0, "n1"), sample(8, successor)];
         data.history.operations.truncate(1);
         let write = &mut data.history.operations[0];
         (write.f, write.node, write.outcome) = (Function::Write, Some("n1".into()), outcome);
@@ -253,7 +253,7 @@ fn a_known_bug_of_the_version_is_named_if_the_old_leader_returned() {
         (data.plan.request.target, data.scope.version) = ("patroni".into(), Some(version.into()));
         // The stale reads fail the run, and no check compares the replicas.
         data.replicas = Some(replicas(&data, false, Vec::new()));
-        data.measurements.leaders = vec![sample(0, "n1"), sample(8, "n2"), sample(14, last_leader)];
+        data.cluster.samples = vec![sample(0, "n1"), sample(8, "n2"), sample(14, last_leader)];
         Advice::of(&diagnosed(&data)).map(|it| it.command)
     };
     let upgrade = "splitbrain run ./results/run --target patroni@4.1.5";

@@ -34,7 +34,7 @@ fn heartbeats_do_not_crowd_out_the_one_lost_message() {
 
 #[test]
 fn a_partition_is_blamed_only_for_its_own_links_and_time() {
-    let mut window = synthetic::stale_reads().partitions.remove(0);
+    let mut window = synthetic::stale_reads().cluster.windows.remove(0);
     window.cut = [Link { from: "n1".into(), to: "n3".into() }].into();
     let ids = [("n1", "n1"), ("n2", "n2"), ("n3", "n0")].map(|(a, b)| (a.into(), b.into())).into();
     let (during, windows) = (window.began, [window]);

@@ -26,7 +26,7 @@ impl Scene {
         };
         partition.cut = others.iter().flat_map(links).collect();
         partition.components = vec![others, vec![node.into()]];
-        self.0.partition_records.push(partition);
+        self.0.cluster.partitions.push(partition);
         self
     }
 
@@ -298,12 +298,12 @@ fn two_holders_of_a_lock_before_the_first_fault_need_none() {
 #[test]
 fn a_failed_run_tells_its_outage_and_that_it_had_not_ended() {
     let mut run = synthetic::consistent();
-    let start = run.partitions[1].began + Duration::from_secs(2);
+    let start = run.cluster.windows[1].began + Duration::from_secs(2);
     for it in run.history.operations.iter_mut().filter(|it| start <= it.invoke) {
         (it.outcome, it.error) = (Outcome::Fail, Some("503".into()));
     }
     run.availability.windows[4].to = run.history.end;
-    run.partition_records.clone_from(&run.partitions);
+    run.cluster.partitions.clone_from(&run.cluster.windows);
     run.outcome.status = Status::Fail;
     let outage = Scene(run.clone()).step("no node served");
     assert!(outage.text.contains("writes for ≥ "), "{outage:?}");

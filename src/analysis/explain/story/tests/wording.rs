@@ -45,7 +45,7 @@ fn a_count_is_not_drawn_after_a_later_add() {
 #[test]
 fn a_slow_stop_precedes_the_election_that_it_caused() {
     let mut scene = Scene::of(GONE).fault("stop", &["n1"], 100..200).failover(105).loses(0);
-    scene.0.faults[0].began = Time(150);
+    scene.0.cluster.faults[0].began = Time(150);
     let steps = scene.story().steps;
     let position = |kind| steps.iter().position(|it| it.event.kind == kind).unwrap();
     let stop = &steps[position(EventKind::Fault)];

@@ -13,11 +13,11 @@ use splitbrain_support::text::{self, seconds};
 pub(crate) use transactions::anomaly;
 
 use super::facts::{Completed, Downtime, Extent, Fact};
-use super::faults::{Fault, Source};
 use super::record::Record;
 use super::subject::Subject;
 use super::{Event, EventKind, Liveness};
 use crate as analysis;
+use crate::cluster::faults::{Fault, Source};
 use crate::input::describe;
 use crate::judge::outcome::Status;
 use crate::run_data::RunData;
@@ -157,6 +157,8 @@ impl<'a> Words<'a> {
             [large, small] if partition.cut.iter().all(is_mutual) => {
                 format!("partition isolated {} from {}", side(small), side(large))
             }
+            // The name of one that never healed begins with its kind.
+            [] => self.labelled(&partition.name),
             _ => format!("partition {}", self.labelled(&partition.name)),
         }
     }

@@ -23,7 +23,7 @@ const OF_COUNTER: &str = "a read of key ";
 
 impl Words<'_> {
     pub(super) fn early_violation(&self, check: &str, act: Option<&Act>) -> String {
-        let mut text = format!("the {check} check was first violated before any fault");
+        let mut text = format!("the {check} check was violated before any fault");
         text.extend(act.map(|it| format!(", when {}", self.act(it))));
         text + "; the other steps show a later violation"
     }

@@ -10,7 +10,7 @@ use splitbrain_store::LeaderSample;
 
 use super::super::Held::{self, Invalid, Unknown, Valid};
 use super::{judged, overloaded};
-use crate::input::window::{is_silenced, windows};
+use crate::cluster::windows::{is_silenced, windows};
 use crate::run_data::RunData;
 use crate::synthetic::{self, scenery};
 
@@ -34,7 +34,7 @@ pub fn run(
 ) -> RunData {
     let mut run = synthetic::Invented { nodes: 3, rate: 2.0, seconds: 28, stale: false }.run();
     let (nodes, template) = (NODES.map(Name::from), run.history.operations[0].clone());
-    (run.history.operations, run.history.end, run.partition_records) =
+    (run.history.operations, run.history.end, run.cluster.partitions) =
         (Vec::new(), at(END), Vec::new());
     for time in (0..END).step_by(STEP as usize) {
         for node in &nodes {
@@ -54,7 +54,7 @@ pub fn run(
             if time % 200 == 0 {
                 let leader = Some(node.clone()).filter(|node| **node == *leader(time));
                 let (asked, responded, node) = (at(time), at(time + 1), Some(node.clone()));
-                run.measurements.leaders.push(LeaderSample { asked, responded, node, leader });
+                run.cluster.samples.push(LeaderSample { asked, responded, node, leader });
             }
         }
     }
@@ -64,9 +64,9 @@ pub fn run(
             let index = NODES.iter().position(|it| it == node).unwrap();
             let mut partition = scenery::partition(&name, &nodes, index, began.0..healed.0);
             partition.began = began;
-            run.partition_records.push(partition);
+            run.cluster.partitions.push(partition);
         } else {
-            run.faults.push(FaultRecord {
+            run.cluster.faults.push(FaultRecord {
                 fault: kind.to_string(),
                 name,
                 options: Default::default(),
@@ -87,12 +87,12 @@ pub fn run(
 /// Derives the windows and the availability, as the analysis does.
 fn rated(mut run: RunData) -> RunData {
     let nodes = NODES.map(Name::from);
-    run.partitions = windows(&run.partition_records, &run.faults, &nodes);
+    run.cluster.windows = windows(&run.cluster.partitions, &run.cluster.faults, &nodes);
     let mut found =
-        availability::check(&run.history, &run.partitions, &nodes, &Default::default()).0;
+        availability::check(&run.history, &run.cluster.windows, &nodes, &Default::default()).0;
     found.rows.retain(|row| match row.period {
         Period::Cut { partition } => {
-            !is_silenced(&run.faults, &run.partitions[partition], &row.node)
+            !is_silenced(&run.cluster.faults, &run.cluster.windows[partition], &row.node)
         }
         _ => true,
     });
@@ -142,10 +142,11 @@ fn the_final_reads_of_a_workload_that_only_writes_are_no_part_of_the_failover() 
 #[test]
 fn failover_includes_the_shutdown_and_follows_a_restart() {
     let mut slow = failover("stop", 9_000);
-    slow.faults[0].began = at(8_500);
+    slow.cluster.faults[0].began = at(8_500);
     assert_results(&rated(slow), &[("failover<3900ms", Invalid), ("failover<4100ms", Valid)]);
     let mut restart = failover("restart", 6_800);
-    (restart.faults[0].began, restart.faults[0].heal_commanded) = (at(5_300), at(5_300));
+    (restart.cluster.faults[0].began, restart.cluster.faults[0].heal_commanded) =
+        (at(5_300), at(5_300));
     assert_results(&rated(restart), &[("failover<1700ms", Invalid), ("failover<1900ms", Valid)]);
 }
 
@@ -199,7 +200,7 @@ fn failover_is_unknown_if_only_a_follower_was_stopped() {
     let mut run = run(&[("kill", "n2", 5_000..13_000)], |_| "n1", is_down);
     assert_results(&run, &[("failover<1s", Unknown)]);
     // A store without a leader has none to spare.
-    run.measurements.leaders.clear();
+    run.cluster.samples.clear();
     assert_results(&run, &[("failover<1s", Valid)]);
     run.plan.decisions.expects_leader = true;
     assert_results(&run, &[("failover<1s", Unknown)]);
@@ -258,9 +259,9 @@ fn a_limit_covers_a_role_or_the_untouched_nodes() {
         ("mttr<1700ms", Invalid),
     ];
     assert_results(&run, &cases);
-    run.measurements.leaders.clear();
+    run.cluster.samples.clear();
     assert_results(&run, &[("outage(followers)<1min", Unknown), ("outage(untouched)<2s", Valid)]);
-    run.faults[0].nodes = NODES.map(Name::from).to_vec();
+    run.cluster.faults[0].nodes = NODES.map(Name::from).to_vec();
     let all = [
         "outage(untouched)<1min",
         "outages(untouched)<9",
@@ -286,8 +287,8 @@ fn a_partition_without_sides_excuses_no_outage_of_the_whole_cluster() {
         let is_down = |node: &str, _, time| down.contains(&node) && (5_000..13_000).contains(&time);
         let mut run = run(&[("isolate", "n1", 5_000..13_000)], |_| "n1", is_down);
         let link = |&(from, to): &(&str, &str)| Link { from: from.into(), to: to.into() };
-        run.partition_records[0].cut = links.iter().map(link).collect();
-        run.partition_records[0].components = vec![NODES.map(Name::from).to_vec()];
+        run.cluster.partitions[0].cut = links.iter().map(link).collect();
+        run.cluster.partitions[0].components = vec![NODES.map(Name::from).to_vec()];
         rated(run)
     };
     let (bridge, ring) = ([("n1", "n3"), ("n3", "n1")], [("n1", "n2"), ("n2", "n3"), ("n3", "n1")]);
@@ -306,7 +307,7 @@ fn a_partition_of_one_port_has_a_minority() {
 #[test]
 fn a_ring_on_one_port_excuses_no_outage() {
     let mut run = failover("partition", 13_000);
-    run.faults[0].nodes = NODES.map(Name::from).to_vec();
+    run.cluster.faults[0].nodes = NODES.map(Name::from).to_vec();
     assert_results(&rated(run), &[("outage<5s", Invalid), ("mttr<5s", Invalid)]);
 }
 
@@ -341,10 +342,10 @@ fn the_leader_at_the_end_needs_one_claim_and_every_response() {
         &[("leader=n1", Unknown), ("leader=n2", Valid)],
     );
     let changes: [fn(&mut RunData); 5] = [
-        |run| run.measurements.leaders.last_mut().unwrap().leader = Some("n3".into()),
-        |run| run.measurements.leaders.last_mut().unwrap().asked = at(END - 1_200),
-        |run| run.measurements.leaders.retain(|it| it.asked < at(20_000)),
-        |run| run.measurements.leaders.iter_mut().for_each(|it| it.leader = None),
+        |run| run.cluster.samples.last_mut().unwrap().leader = Some("n3".into()),
+        |run| run.cluster.samples.last_mut().unwrap().asked = at(END - 1_200),
+        |run| run.cluster.samples.retain(|it| it.asked < at(20_000)),
+        |run| run.cluster.samples.iter_mut().for_each(|it| it.leader = None),
         |run| run.incomplete = Some("the run was killed".into()),
     ];
     for change in changes {
@@ -392,7 +393,7 @@ fn paused(nodes: &[&str], others_serve: bool) -> RunData {
         (5_000..13_000).contains(&time) && (nodes.contains(&node) || !others_serve)
     };
     let mut run = run(&[("pause", "n1", 5_000..13_000)], |_| "n3", is_down);
-    run.faults[0].nodes = nodes.iter().map(|&node| node.into()).collect();
+    run.cluster.faults[0].nodes = nodes.iter().map(|&node| node.into()).collect();
     let timeout = run.plan.workload.timeout;
     let failed = run.history.operations.iter_mut().filter(|it| it.outcome == Outcome::Fail);
     for operation in failed.filter(|it| nodes.contains(&it.node.as_deref().unwrap())) {

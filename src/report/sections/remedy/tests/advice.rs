@@ -14,7 +14,7 @@ fn lost_in(fault: &str, target: &str) -> RunData {
     (data.durability.lost, data.durability.lost_writes) = (1, vec![write.index]);
     let mut crash = synthetic::cost::slow(1, 0);
     (crash.fault, crash.nodes) = (fault.into(), ["n1", "n2", "n3"].map(Into::into).into());
-    data.faults = vec![crash];
+    data.cluster.faults = vec![crash];
     data.plan.target.config.remedies.retain(|it| !it.faults.is_empty());
     data
 }

@@ -2,20 +2,32 @@
 
 use std::time::Duration;
 
+use serde::Serialize;
 use splitbrain_checkers::history::{Name, Operation, Time};
 use splitbrain_checkers::partition::{Partition, Proof};
 use splitbrain_faults as faults;
+use splitbrain_faults::kinds::partition::PARTITION;
 use splitbrain_faults::{FaultRecord, NodeState};
 
-use super::Liveness;
+use super::{ClusterHistory, sides};
 use crate::input::describe::end;
-use crate::run_data::RunData;
 
 /// The time that a write may take to reach the other nodes of a healthy cluster.
-pub(super) const LAG: Duration = Duration::from_secs(1);
+pub(crate) const LAG: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Liveness {
+    Up,
+    Paused,
+    /// Killed or stopped by a fault.
+    Down,
+    Crashed,
+    Removed,
+}
 
 #[derive(Clone, Copy, PartialEq)]
-pub(super) struct Fault<'a> {
+pub(crate) struct Fault<'a> {
     pub commanded: Time,
     pub began: Time,
     /// When its heal began.
@@ -23,30 +35,41 @@ pub(super) struct Fault<'a> {
     /// When its heal was complete.
     pub healed: Time,
     pub source: Source<'a>,
+    voters: &'a [Name],
 }
 
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Source<'a> {
+pub(crate) enum Source<'a> {
     Partition(&'a Partition),
     Other(&'a FaultRecord),
 }
 
+/// The nodes of a fault with their roles, as in `n1 (leader)`.
+pub(crate) fn affected_nodes(fault: &FaultRecord) -> String {
+    faults::fault_names::affected(fault).to_string()
+}
+
 impl<'a> Fault<'a> {
     /// In the order of their start.
-    pub fn all(run: &'a RunData) -> Vec<Fault<'a>> {
-        let partitions = run.partition_records.iter().map(|it| Fault {
+    pub fn all(cluster: &'a ClusterHistory) -> Vec<Fault<'a>> {
+        let voters = &cluster.voters[..];
+        // A partition that never healed is unverified, and has no known sides.
+        let unhealed = cluster.unhealed.iter().filter(|it| it.name.starts_with(PARTITION.name));
+        let partitions = cluster.partitions.iter().chain(unhealed).map(|it| Fault {
             commanded: it.commanded,
             began: it.began,
             ended: it.heal_commanded,
             healed: it.healed.unwrap_or(it.heal_commanded),
             source: Source::Partition(it),
+            voters,
         });
-        let others = run.faults.iter().map(|it| Fault {
+        let others = cluster.faults.iter().map(|it| Fault {
             commanded: it.commanded,
             began: it.began,
             ended: it.heal_commanded,
             healed: it.healed,
             source: Source::Other(it),
+            voters,
         });
         let mut all = Vec::from_iter(partitions.chain(others));
         all.sort_by_key(|it| it.began);
@@ -85,9 +108,7 @@ impl<'a> Fault<'a> {
             Source::Partition(it) => it,
             Source::Other(it) => return it.nodes.contains(node),
         };
-        let sides = &partition.components;
-        let all: usize = sides.iter().map(Vec::len).sum();
-        let majority = sides.first().filter(|it| 2 * it.len() > all && it.contains(node));
+        let majority = sides::majority_side(self.voters, partition).filter(|it| it.contains(node));
         let mut own = partition.cut.iter().filter(|it| it.from == *node || it.to == *node);
         own.any(|it| majority.is_none_or(|side| side.contains(&it.from) && side.contains(&it.to)))
     }

@@ -9,8 +9,8 @@ use splitbrain_checkers::partition::{Partition, Proof};
 use splitbrain_faults::{FaultRecord, Spelling, fault_names};
 use splitbrain_spec::PhaseSpec;
 
-use super::recorded::Recorded;
-use crate::run_data::RunData;
+use super::ClusterHistory;
+use crate::input::recorded::Recorded;
 
 /// A shorter fault needs no response to show that it caused no outage.
 const SHORTEST_OUTAGE: Duration = Duration::from_millis(100);
@@ -40,12 +40,12 @@ pub fn windows(partitions: &[Partition], faults: &[FaultRecord], nodes: &[Name])
     windows
 }
 
-impl RunData {
-    /// The windows under the names that the run stored, for JSON output.
-    pub fn stored_windows(&self) -> Vec<Partition> {
-        let (mut partitions, mut faults) = (self.partition_records.clone(), self.faults.clone());
+impl ClusterHistory {
+    /// The windows under the names that the run stored.
+    pub(crate) fn stored_windows(&self, nodes: &[Name]) -> Vec<Partition> {
+        let (mut partitions, mut faults) = (self.partitions.clone(), self.faults.clone());
         fault_names::name_records(&mut partitions, &mut faults, Spelling::Stored);
-        windows(&partitions, &faults, self.plan.target.nodes.topology().selectable())
+        windows(&partitions, &faults, nodes)
     }
 }
 
@@ -150,7 +150,7 @@ mod tests {
 
     #[test]
     fn a_window_is_opened_by_the_fault_that_began_first() {
-        let partition = synthetic::consistent().partitions.remove(0);
+        let partition = synthetic::consistent().cluster.windows.remove(0);
         let start = partition.began.0;
         for (began, is_first) in [(start - 1, true), (start, false), (start + 1, false)] {
             let (began, heal_commanded) = (Time(began), partition.heal_commanded);
@@ -163,7 +163,7 @@ mod tests {
 
     #[test]
     fn a_window_names_each_overlapping_partition_once() {
-        let partition = synthetic::consistent().partitions.remove(0);
+        let partition = synthetic::consistent().cluster.windows.remove(0);
         let named = |name: &str| Partition { name: name.into(), ..partition.clone() };
         let records = ["isolate n1", "isolate n1 and isolate n2", "isolate n2"].map(named);
         let later = FaultRecord { began: Time::MAX, ..crate::synthetic::cost::slow(0, 5) };

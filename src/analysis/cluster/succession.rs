@@ -4,15 +4,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use splitbrain_checkers::history::{Name, Time};
+use splitbrain_checkers::history::{History, Name, Time};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_faults::FaultRecord;
 use splitbrain_faults::kinds::admin::{ADMIN, OPERATION, TRANSFER_LEADER};
 use splitbrain_store::LeaderSample;
 use splitbrain_support::text;
 
-use crate::input::leaders::LeaderSpan;
-use crate::run_data::RunData;
+use super::{ClusterHistory, LeaderSpan};
 use crate::unknown::{Cause, Doubt};
 
 /// The longest time from a response to the next request: twice the sampler's longest pause.
@@ -45,28 +44,34 @@ enum TermKind {
     Rival,
 }
 
-impl Succession {
+impl ClusterHistory {
     /// Of the cluster, or of the only shard whose leader changed.
-    pub fn of(run: &RunData) -> Succession {
-        Succession::of_samples(run, &run.measurements.succession(), false)
+    pub fn succession(&self, history: &History) -> Succession {
+        self.trace(history, &self.line_of_leaders(), false)
     }
 
-    pub(crate) fn of_all_shards(run: &RunData) -> Succession {
-        let is_sharded = !run.measurements.shard_leaders.is_empty();
-        Succession::of_samples(run, run.measurements.claims(), is_sharded)
+    pub(crate) fn succession_of_all_shards(&self, history: &History) -> Succession {
+        self.trace(history, self.all_samples(), self.has_shard_leaders())
     }
 
     /// `is_sharded`: the samples are those of several shards.
-    pub(crate) fn of_samples(
-        run: &RunData,
+    pub(super) fn trace(
+        &self,
+        history: &History,
         samples: &[LeaderSample],
         is_sharded: bool,
     ) -> Succession {
-        let start = run.history.operations.first().map_or(run.history.end, |first| first.invoke);
-        let first_fault = run.first_fault_time();
-        trace(samples, &run.faults, (first_fault.min(start + MARGIN), run.history.end), is_sharded)
+        let start = history.operations.first().map_or(history.end, |first| first.invoke);
+        trace(
+            samples,
+            &self.faults,
+            (self.healthy_until().min(start + MARGIN), history.end),
+            is_sharded,
+        )
     }
+}
 
+impl Succession {
     /// The terms with which another node began to lead.
     pub fn changes(&self) -> impl Iterator<Item = &LeaderSpan> {
         self.terms.iter().filter(|it| it.1 != TermKind::Reelection).map(|it| &it.0)

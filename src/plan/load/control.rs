@@ -1,0 +1,242 @@
+//! Plans the control runs of a recorded run.
+
+use std::fs;
+
+use splitbrain_spec::config::syntax::{Statement, Syntax};
+use splitbrain_spec::config::{ServerFile, ServerInput};
+use splitbrain_spec::control::{Assignments, ChangedSetting};
+use splitbrain_spec::workload::expect;
+use splitbrain_spec::{
+    Check, Control, Member, Overrides, RunRequest, RunSpec, TargetRef, WorkloadSpec,
+};
+use splitbrain_support::document::mistakes::Mistakes;
+
+use super::planner::Planner;
+use super::vary::Unvaried;
+use super::{Purpose, load_target_spec};
+use crate::cluster::recipe::Recipe;
+use crate::rules::{self, Cluster, Subject, Unclear};
+use crate::workload::own_target;
+
+impl Planner {
+    /// The plan of a control run.
+    ///
+    /// # Errors
+    /// Why the run cannot have this change.
+    pub fn control(&self, recorded: &RunSpec, control: &Control) -> Result<RunSpec, String> {
+        let mut plan = recorded.clone();
+        match control {
+            Control::Repeat => {}
+            Control::NoFaults => remove_faults(&mut plan, |_| true),
+            Control::WithoutFault(phase) => remove_faults(&mut plan, |it| it == phase.position),
+            Control::BuiltInClient => {
+                plan.workload.change_each(|it| it.shell = None);
+                let fresh = self.plan_generated(&request_of(&plan), &plan.workload);
+                let mut fresh = fresh.map_err(first_error)?;
+                // The nodes of an existing cluster have been surveyed, and confirmed.
+                if plan.target.is_attached() {
+                    fresh.target.nodes = plan.target.nodes;
+                    fresh.target.survey = plan.target.survey;
+                }
+                fresh.target.traits.failover = plan.target.traits.failover;
+                return Ok(RunSpec { request: plan.request, for_hunt: plan.for_hunt, ..fresh });
+            }
+            Control::Defaults(settings) => {
+                self.reset(&mut plan, settings)?;
+                return self.assign(&plan, &Assignments::default());
+            }
+            Control::Set(assignments) => return self.assign(&plan, assignments),
+        }
+        Ok(plan)
+    }
+
+    /// The settings and server options that differ from the target's defaults, except those with which a hunt
+    /// stresses the store.
+    ///
+    /// # Errors
+    /// If the target can no longer be planned.
+    pub fn changed_settings(&self, plan: &RunSpec) -> Result<Vec<ChangedSetting>, String> {
+        let recipe = self.recipe_of(plan)?;
+        let defaults = load_target_spec(&plan.recorded_target(), &[], self.registry());
+        let defaults = defaults.map(|it| it.settings).unwrap_or_default();
+        let own = plan.workload.members.iter().flat_map(|it| &it.set);
+        let mut changed: Vec<ChangedSetting> = Vec::new();
+        for assignment in plan.request.set.iter().chain(own) {
+            let name = setting_name(plan, assignment);
+            let value = assignment.split_once('=').map(|(_, value)| value);
+            let is_default = defaults.get(name).map(String::as_str) == value;
+            let is_stress = plan.for_hunt && recipe.hunt.stress.contains_key(name);
+            if !is_default && !is_stress && changed.iter().all(|it| it.name != name) {
+                changed.push(ChangedSetting {
+                    name: name.into(),
+                    input: None,
+                    file: None,
+                    line: None,
+                });
+            }
+        }
+        for (position, input) in plan.workload.config.iter().enumerate() {
+            let input_of = |name: &str| ChangedSetting {
+                name: name.into(),
+                input: Some(position),
+                file: None,
+                line: None,
+            };
+            let file = match input {
+                ServerInput::File(file) => file,
+                ServerInput::Option(option) => {
+                    changed.push(input_of(&option.name));
+                    continue;
+                }
+            };
+            let (syntax, statements) = parse(&recipe, file)?;
+            for statement in statements {
+                if !changed.iter().any(|it| it.input == Some(position) && it.name == statement.name)
+                {
+                    let line = line_in_original(plan, file, syntax, &statement);
+                    let file = (!file.is_inline()).then(|| file.name.clone());
+                    changed.push(ChangedSetting { file, line, ..input_of(&statement.name) });
+                }
+            }
+        }
+        Ok(changed)
+    }
+
+    fn recipe_of(&self, plan: &RunSpec) -> Result<Recipe, String> {
+        let purpose = Purpose::Generated(Box::new(plan.workload.clone()), plan.command.clone());
+        let mut all = self.load(&request_of(plan), purpose).map_err(first_error)?;
+        Ok(all.swap_remove(0).recipe)
+    }
+
+    /// Removes these settings from the request and the workload. The target still has their values.
+    fn reset(&self, plan: &mut RunSpec, settings: &[ChangedSetting]) -> Result<(), String> {
+        let recipe = self.recipe_of(plan)?;
+        let is_reset = |input: Option<usize>, name: &str| {
+            settings.iter().any(|it| it.input == input && it.name == name)
+        };
+        let recorded = plan.clone();
+        let is_kept = |assignment: &String| !is_reset(None, setting_name(&recorded, assignment));
+        plan.request.set.retain(is_kept);
+        plan.workload.members.iter_mut().for_each(|it| it.set.retain(is_kept));
+        let mut config = Vec::new();
+        for (position, input) in recorded.workload.config.iter().enumerate() {
+            match input {
+                ServerInput::Option(option) if is_reset(Some(position), &option.name) => {}
+                ServerInput::Option(_) => config.push(input.clone()),
+                ServerInput::File(file) => {
+                    let (syntax, mut statements) = parse(&recipe, file)?;
+                    statements.retain(|it| !is_reset(Some(position), &it.name));
+                    let rest = ServerFile { text: syntax.join(&statements), ..file.clone() };
+                    config.extend((!statements.is_empty()).then_some(ServerInput::File(rest)));
+                }
+            }
+        }
+        // The workload has the options of `--config` too.
+        plan.request.overrides.config.clear();
+        plan.workload.change_each(|it| it.config.clone_from(&config));
+        plan.workload.config = config;
+        Ok(())
+    }
+
+    fn assign(&self, plan: &RunSpec, assignments: &Assignments) -> Result<RunSpec, String> {
+        let Assignments { set, config, version } = assignments.clone();
+        let changes = RunRequest {
+            workload: plan.workload.name.clone(),
+            target: TargetRef { versions: version, ..TargetRef::default() },
+            set,
+            overrides: Overrides { config, ..Overrides::default() },
+            ..RunRequest::default()
+        };
+        self.vary(plan, &changes).map_err(|error| match error {
+            Unvaried::Invalid(mistakes) => first_error(mistakes),
+            Unvaried::OtherFaults(_) => "it would change the nodes or the faults".into(),
+        })
+    }
+}
+
+/// The request for a generated workload on the plan's target.
+fn request_of(plan: &RunSpec) -> RunRequest {
+    RunRequest {
+        workload: plan.workload.name.clone(),
+        target: plan.recorded_target(),
+        set: plan.request.set.clone(),
+        seed: Some(plan.seed),
+        ..RunRequest::default()
+    }
+}
+
+fn first_error(mistakes: Mistakes) -> String {
+    mistakes.iter().next().map(|it| it.message.clone()).unwrap_or_default()
+}
+
+/// Without the name of the workload to which the assignment applies.
+fn setting_name<'a>(plan: &RunSpec, assignment: &'a str) -> &'a str {
+    let mut members = plan.workload.members.iter();
+    let own = members.find_map(|it| Member::setting_for(&it.name, assignment));
+    own_target::name(own.unwrap_or(assignment))
+}
+
+fn parse(recipe: &Recipe, file: &ServerFile) -> Result<(Syntax, Vec<Statement>), String> {
+    let service = recipe.options.iter().find(|it| it.name == file.service);
+    let service = service.ok_or_else(|| format!("the target has no service `{}`", file.service))?;
+    let syntax = service.syntax.of_file(&file.text);
+    Ok((syntax, syntax.parse(&file.text).map_err(|error| error.message)?))
+}
+
+/// A plan stores a file without its comments, so only the user's own file has the right line.
+fn line_in_original(
+    plan: &RunSpec,
+    file: &ServerFile,
+    syntax: Syntax,
+    statement: &Statement,
+) -> Option<usize> {
+    let mut paths = plan.target.config.files.keys();
+    let text = fs::read_to_string(paths.find(|it| it.ends_with(&file.name))?).ok()?;
+    let statements = syntax.parse(&text).ok()?;
+    let same =
+        statements.iter().find(|it| it.name == statement.name && it.value == statement.value)?;
+    Some(1 + text[..same.bytes.start].matches('\n').count())
+}
+
+/// Removes the faults of the phases at these positions, and the limits that would then be invalid.
+fn remove_faults(plan: &mut RunSpec, is_removed: impl Fn(usize) -> bool) {
+    // Such a command runs once in each healthy phase. Any other needs the same time as before.
+    let keeps_time = !plan.tests_after_recovery();
+    let phases = plan.workload.phases.iter().enumerate();
+    let phases =
+        phases.filter_map(|(position, phase)| match phase.is_fault() && is_removed(position) {
+            true => keeps_time.then(|| phase.without_faults()),
+            false => Some(phase.clone()),
+        });
+    plan.workload.phases = phases.collect();
+    plan.workload.change_each(remove_cap_criteria);
+    plan.change_decisions(|it| {
+        it.short_partition = None;
+        it.phase_lines.clear();
+        it.predictions.clear();
+        it.has_new_criteria = true;
+    });
+    let mut clusters = Vec::from_iter(plan.views().iter().map(Cluster::of_plan)).into_iter();
+    plan.workload.change_each(|workload| {
+        let Some(cluster) = clusters.next() else { return };
+        let problems = rules::problems(workload, Unclear::default(), &cluster);
+        let mut positions = 0..;
+        workload.expect.retain(|_| {
+            let subject = positions.next().map(Subject::Expectation);
+            problems.iter().all(|it| Some(&it.subject) != subject.as_ref())
+        });
+    });
+}
+
+/// A CAP verdict needs all partitions of a workload. The stale reads that an expected one allows stay allowed.
+fn remove_cap_criteria(workload: &mut WorkloadSpec) {
+    let weak = workload.weak_verdict().and_then(|it| it.as_str().parse().ok());
+    workload.tolerance.assume = workload.tolerance.assume.or(weak);
+    workload.expect.retain(|it| expect::verdicts(std::slice::from_ref(it)).next().is_none());
+    if workload.checks == [Check::Available] {
+        // Clients need some check.
+        let applicable = Check::applicable(workload.data_type, workload.data_type.properties());
+        workload.checks = applicable.into_iter().map(|(_, check)| check).take(1).collect();
+    }
+    workload.checks.retain(|check| *check != Check::Available);
+}
