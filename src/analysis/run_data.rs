@@ -14,6 +14,7 @@ use splitbrain_checkers::verdict::Kind;
 use splitbrain_sandbox::LinkEvent;
 use splitbrain_spec::RunSpec;
 use splitbrain_spec::config::remedy::Ineffective;
+use splitbrain_spec::control::Experiments;
 use splitbrain_spec::workload::expect;
 use splitbrain_spec::workload::expect::Quantity;
 use splitbrain_store::WORKLOADS;
@@ -130,6 +131,11 @@ impl RunData {
     /// The final reads show a divergence even if no check looks for one.
     pub fn has_diverged(&self) -> bool {
         self.replicas_differ() || self.findings.iter().any(CheckResult::shows_divergence)
+    }
+
+    /// The control runs that `splitbrain explain` played for this workload.
+    pub(crate) fn experiments(&self) -> Option<&Experiments> {
+        self.diagnosis.experiments.as_ref().filter(|it| it.workload == self.plan.member)
     }
 
     /// Whether the final reads found each key on one node only.

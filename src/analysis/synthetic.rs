@@ -188,6 +188,11 @@ pub fn fault_window(from: u64, to: u64) -> Partition {
     Partition { commanded: began, began, heal_commanded: healed, healed: Some(healed), ..window }
 }
 
+/// A fault that began at this time, and has no record because the run was killed.
+pub fn unhealed_fault(from: u64) -> Partition {
+    Partition { name: "fault".into(), healed: None, ..fault_window(from, u64::MAX) }
+}
+
 /// The outcome of the run as it is now, with its headline.
 pub fn outcome(data: &RunData) -> super::Outcome {
     super::explain::headline::explain(data, super::Outcome::decide(data))

@@ -138,6 +138,20 @@ impl FaultRecord {
             && self.options.effect.as_ref().is_some_and(|it| it.dropped.is_some())
     }
 
+    /// The path and the discarded bytes of the file that lost most in a power cut.
+    pub fn largest_discard(&self) -> Option<(&str, u64)> {
+        let file = self.options.effect.as_ref()?.dropped.as_ref()?.files.first()?;
+        Some((&file.path, file.bytes))
+    }
+
+    /// The most bytes that it can have discarded. `None` if it undid a change to a directory, or lists only some files.
+    pub fn most_discarded_bytes(&self) -> Option<u64> {
+        let dropped = self.options.effect.as_ref().and_then(|it| it.dropped.as_ref());
+        let Some(dropped) = dropped else { return Some(0) };
+        let is_whole = dropped.more_files == 0 && dropped.directory_changes == 0;
+        is_whole.then(|| dropped.files.iter().map(|it| it.bytes).sum())
+    }
+
     /// Whether it is a power cut of nodes that had written nothing.
     pub fn had_nothing_to_discard(&self) -> bool {
         self.unverified_effect() == Some(&Unverified::NoDiskWrite)

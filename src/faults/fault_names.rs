@@ -66,13 +66,6 @@ pub fn affected(record: &FaultRecord) -> &str {
     record.name.split_once(' ').map_or(&record.name, |(_, nodes)| nodes)
 }
 
-/// Whether it is a partition between the clients and some nodes, which leaves the nodes connected.
-pub fn cuts_only_clients(record: &FaultRecord) -> bool {
-    let Some((_, ends)) = affected(record).split_once(' ') else { return false };
-    let sides = Vec::from_iter(ends.split(" | ").flat_map(|it| it.split(" -> ")));
-    record.fault == PARTITION.name && sides.len() <= 2 && sides.contains(&CLIENTS)
-}
-
 /// The nodes that the name of each of its [`partitions`] lists. The drawn nodes come first, in the order of
 /// the draw: `halves n3 n1 | n2`.
 pub fn listed_nodes(record: &Partition, cluster: &[Name]) -> Vec<Vec<Name>> {

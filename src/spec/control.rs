@@ -72,6 +72,16 @@ pub enum Observation {
     Inapplicable,
 }
 
+impl Experiments {
+    /// Whether the failure of this check recurred in a run without faults.
+    pub fn needs_no_fault(&self, check: &str) -> bool {
+        let is_proof = |it: &Trial| {
+            (&it.control, it.observation) == (&Control::NoFaults, Observation::Recurred)
+        };
+        self.symptom == check && self.trials.iter().any(is_proof)
+    }
+}
+
 /// One control run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Trial {
@@ -153,8 +163,6 @@ impl fmt::Display for ChangedSetting {
 /// The label of its row in a table.
 impl fmt::Display for Control {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        /// More names do not fit a row.
-        const NAMED: usize = 2;
         match self {
             Control::Repeat => f.write_str("unchanged"),
             Control::NoFaults => f.write_str("without faults"),
@@ -164,12 +172,14 @@ impl fmt::Display for Control {
             Control::BuiltInClient => f.write_str("with the built-in client"),
             Control::Set(assignments) => write!(f, "with {assignments}"),
             Control::Defaults(settings) => {
-                let named = settings.iter().take(NAMED);
-                let mut names =
-                    Vec::from_iter(named.map(|it| format!("`{}`", text::plain(&it.name))));
-                let others = settings.len() - names.len();
-                names.extend((others > 0).then(|| format!("{others} more")));
-                write!(f, "without {}", text::list(&names))
+                let names = settings.iter().map(|it| format!("`{}`", text::plain(&it.name)));
+                match &Vec::from_iter(names)[..] {
+                    // More names do not fit a row.
+                    [first, _, _, ..] => {
+                        write!(f, "without {} settings from {first}", settings.len())
+                    }
+                    names => write!(f, "without {}", text::list(names)),
+                }
             }
         }
     }

@@ -119,7 +119,7 @@ fn the_workloads_of_the_readme_plan_without_a_note() {
 #[test]
 fn the_cause_is_the_same_in_every_output() {
     for (run, party) in
-        [("sentinel", "setting"), ("questions/is-my-grpc-service-linearizable", "store")]
+        [("sentinel", "setting"), ("questions/is-my-grpc-service-linearizable", "undetermined")]
     {
         let ([brief, full, page], json) = outputs(run, &[]);
         let cause = &json["outcome"]["cause"];

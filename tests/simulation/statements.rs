@@ -1,7 +1,8 @@
-//! The oracle of explanations. On drawn runs, every step of the story and every figure of the summary is compared
+//! The oracle of explanations. On drawn runs, every step of the story and every figure of the summary and the page is compared
 //! with the store's own journal.
 
 mod counts;
+mod page;
 mod places;
 mod steps;
 mod times;
@@ -144,6 +145,7 @@ fn false_statements(run: &RunData, truth: &Truth) -> Vec<String> {
     wrong.extend(places::false_statements(run, &summary, truth));
     wrong.extend(times::false_statements(run, &summary, truth));
     wrong.extend(transactions::false_statements(run, truth));
+    wrong.extend(page::false_statements(run, truth));
     wrong
 }
 

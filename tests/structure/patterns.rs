@@ -167,3 +167,27 @@ fn the_rules_recognise_their_patterns() {
     assert!(breaks("let it = crate::plan::load();", planner));
     assert!(!breaks("use crate::planned;\nmod tests {\nuse crate::plan;", planner));
 }
+
+#[test]
+fn only_the_cluster_stage_reads_leader_samples_and_the_names_of_faults() {
+    forbid("ask `ClusterHistory`", |line| {
+        let is_later_stage =
+            line.is_in(&["analysis/measure", "analysis/judge", "analysis/explain"]);
+        let is_test = line.file.iter().any(|it| it == "tests" || it == "tests.rs");
+        let is_of_earlier_release = line.is_in(&["analysis/judge/checks/durable/stored.rs"]);
+        let reads_records = line.has_word(&["LeaderSample"]) || line.has(&["fault_names::"]);
+        is_later_stage
+            && !is_test
+            && !is_of_earlier_release
+            && reads_records
+            && !line.text.starts_with("//")
+    });
+}
+
+#[test]
+fn the_choice_of_a_party_cannot_see_the_run() {
+    forbid("add a fact or a control run", |line| {
+        let parts_of_run = ["RunData", "RunSpec", "History", "Operation", "FaultRecord"];
+        line.is_in(&["analysis/explain/cause/decide.rs"]) && line.has_word(&parts_of_run)
+    });
+}

@@ -38,6 +38,7 @@ mod demo;
 mod demo_without_sandbox;
 mod disks;
 mod eventual;
+mod explain;
 mod external;
 mod fail_fast;
 mod faults;

@@ -9,7 +9,7 @@ value-size: 8KiB
 rate: 5/s
 phases:
   - healthy: 2s
-  - repeat: 3
+  - repeat: 6
     phases:
       - { power-cut: follower, keep: 50%, when: { file: "log.*", call: fsync, at: before }, after: 100ms, for: 2s }
       - healthy: 6s

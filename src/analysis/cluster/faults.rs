@@ -144,6 +144,15 @@ impl<'a> Fault<'a> {
         }
     }
 
+    /// Whether it kills, stops or restarts the node.
+    pub fn ends_process(&self, node: &Name) -> bool {
+        let kind = self
+            .record()
+            .filter(|it| it.nodes.contains(node))
+            .and_then(|it| faults::fault(&it.fault));
+        kind.is_some_and(|it| it.leaves == NodeState::Ended)
+    }
+
     /// Whether it is a verified partition that allows no round trip between the nodes, even through others.
     pub fn separates(&self, one: &Name, other: &Name) -> bool {
         let sides = self.partition().and_then(|it| it.side(one).zip(it.side(other)));

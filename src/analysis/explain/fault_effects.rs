@@ -1,22 +1,22 @@
 //! Sentences on the effects of faults: which nodes kept serving, and when all had recovered.
 
-use std::time::Duration;
-
 use splitbrain_checkers::availability::{Availability, Class, FirstSuccess, Period, Recovery};
 use splitbrain_checkers::convergence::Convergence;
 use splitbrain_checkers::finding::Finding;
-use splitbrain_checkers::history::Name;
+use splitbrain_checkers::history::{History, Name};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_faults as faults;
 use splitbrain_faults::FaultRecord;
 use splitbrain_support::text;
 
 use crate::cluster::windows::faults_of;
+use crate::measure::unrecovered::Unrecovered;
 
 /// Clauses on each fault window and on data loss. The windows are the periods of `availability`.
 ///
 /// They give no downtime: that is in the fault table.
 pub fn told(
+    history: &History,
     faults: &[FaultRecord],
     windows: &[Partition],
     availability: &Availability,
@@ -30,8 +30,8 @@ pub fn told(
         });
         let what: Vec<String> =
             partition.into_iter().chain(hit.iter().map(|fault| happened(fault))).collect();
-        let mut effects = during(number, &hit, availability);
-        effects.push(afterwards(number, availability));
+        let mut effects = during(history, number, &hit, availability);
+        effects.push(afterwards(history, number, availability));
         format!("{}: {}", what.join(" and "), effects.join(", "))
     };
     let clauses = windows.iter().enumerate().map(clause);
@@ -58,20 +58,33 @@ fn happened(fault: &FaultRecord) -> String {
 }
 
 /// What each class of operations did during the fault, at the nodes that it left running.
-fn during(number: usize, hit: &[&FaultRecord], availability: &Availability) -> Vec<String> {
+fn during(
+    history: &History,
+    number: usize,
+    hit: &[&FaultRecord],
+    availability: &Availability,
+) -> Vec<String> {
     let effect = |class: &Class| {
         let (mut continued, mut interrupted, mut failed) = (Vec::new(), Vec::new(), Vec::new());
-        for Recovery { node, after_cut, .. } in availability.recoveries.iter().filter(|it| {
-            (it.partition, it.class) == (number, *class)
-                && !hit.iter().any(|fault| fault.silences(&it.node))
-        }) {
-            let row = availability.row(Period::Cut { partition: number }, node, *class);
+        let period = Period::Cut { partition: number };
+        for recovery @ Recovery { node, after_cut, .. } in
+            availability.recoveries.iter().filter(|it| {
+                (it.partition, it.class) == (number, *class)
+                    && !hit.iter().any(|fault| fault.silences(&it.node))
+            })
+        {
+            let row = availability.row(period, node, *class);
             let has_failures = row.is_some_and(|row| row.outages > 0);
             match after_cut {
                 FirstSuccess::NotExercised => {}
                 FirstSuccess::After { .. } if has_failures => interrupted.push(node),
                 FirstSuccess::After { .. } => continued.push(node),
-                FirstSuccess::Never { .. } => failed.push(node),
+                FirstSuccess::Never { .. } => {
+                    match Unrecovered::of(history, availability, recovery, period) {
+                        Unrecovered::Down(_) => failed.push(node),
+                        _ => interrupted.push(node),
+                    }
+                }
             }
         }
         let all =
@@ -83,7 +96,7 @@ fn during(number: usize, hit: &[&FaultRecord], availability: &Availability) -> V
 }
 
 /// When the nodes had recovered after the fault.
-fn afterwards(number: usize, availability: &Availability) -> String {
+fn afterwards(history: &History, number: usize, availability: &Availability) -> String {
     let recoveries = || availability.recoveries.iter().filter(|it| it.partition == number);
     let slowest = recoveries().map(|recovery| recovery.after_heal).reduce(FirstSuccess::worst);
     match slowest.unwrap_or(FirstSuccess::NotExercised) {
@@ -93,15 +106,22 @@ fn afterwards(number: usize, availability: &Availability) -> String {
         FirstSuccess::Never { .. } => {
             let late =
                 recoveries().filter(|it| matches!(it.after_heal, FirstSuccess::Never { .. }));
-            let mut nodes: Vec<&Name> = late.map(|recovery| &recovery.node).collect();
+            let period = Period::After { partition: number };
+            let states = Vec::from_iter(
+                late.map(|it| (Unrecovered::of(history, availability, it, period), &it.node)),
+            );
+            let worst = states.iter().map(|it| it.0).max();
+            let of_worst = states.iter().filter(|it| Some(it.0) == worst);
+            let mut nodes: Vec<&Name> = of_worst.map(|it| it.1).collect();
             nodes.dedup();
-            let window = availability.window(Period::After { partition: number });
-            let observed = window.map_or(Duration::ZERO, |window| window.to.since(window.from));
-            format!(
-                "{} did not recover within {} of its end",
-                text::list(&nodes),
-                text::duration(observed)
-            )
+            let nodes = text::list(&nodes);
+            match worst {
+                Some(Unrecovered::Down(time)) => {
+                    format!("{nodes} did not recover within {} of its end", text::duration(time))
+                }
+                Some(Unrecovered::Intermittent) => format!("{nodes} kept failing some requests"),
+                _ => "recovery was not measured".into(),
+            }
         }
         FirstSuccess::NotExercised => "recovery was not measured".into(),
     }
@@ -175,7 +195,7 @@ mod tests {
         let windows = [fault.stretch(&nodes)];
         let (availability, _) =
             availability::check(&history, &windows, &nodes, &Settings::default());
-        told(&[fault], &windows, &availability, None)
+        told(&history, &[fault], &windows, &availability, None)
     }
 
     #[test]
@@ -190,5 +210,13 @@ mod tests {
         assert!(halts[0].ends_with("all nodes recovered within 251 ms of its end"), "{halts:?}");
         let late = story(|_, node, at| node == "n2" || at < 15.0);
         assert!(late[0].ends_with("n1 and n3 did not recover within 5 s of its end"), "{late:?}");
+    }
+
+    #[test]
+    fn a_node_that_serves_most_requests_has_not_stopped() {
+        let fails_often = |at: f64| at > 5.0 && at % 0.5 >= 0.3;
+        let flaky = story(|_, node, at| node != "n3" || !fails_often(at));
+        assert!(flaky[0].contains("writes were interrupted on n3,"), "{flaky:?}");
+        assert!(flaky[0].ends_with("n3 kept failing some requests"), "{flaky:?}");
     }
 }

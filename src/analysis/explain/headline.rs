@@ -430,6 +430,7 @@ mod tests {
     fn faults_are_not_blamed_for_a_conflict_that_preceded_them() {
         let mut data = synthetic::lost_writes();
         data.cluster.faults = vec![synthetic::cost::slow(0, 5)];
+        data.cluster.faults[0].commanded = data.cluster.windows[0].commanded;
         let loss = data.findings.iter().find(|it| counts_loss(it)).unwrap().clone();
         let operations = &data.history.operations;
         let [early, late] = [operations[0].index, operations[operations.len() - 1].index];

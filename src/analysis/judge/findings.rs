@@ -64,8 +64,7 @@ pub(crate) fn judge(mut context: Context<'_>, checks: Vec<&'static CheckDef>) ->
         convergence: replicas.map(|(replicas, _)| replicas).zip(convergent.as_ref()),
     };
     let (mut verdict, mut verdict_cause) = cap::verdict(recorded, &inputs, gaps);
-    let mut fault_stats =
-        fault_stats::measure(recorded, &context.cluster.windows, inputs.availability);
+    let mut fault_stats = fault_stats::measure(recorded, &context.cluster, inputs.availability);
     let unverified = [
         unverified::unverified(recorded, &verdict, &mut fault_stats),
         cap::bypassed(recorded, &inputs),

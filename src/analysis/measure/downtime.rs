@@ -16,7 +16,9 @@ use splitbrain_checkers::availability::{self, Availability, Class, Outages, Serv
 use splitbrain_checkers::history::{History, Name, Operation, Outcome, Time};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_faults::FaultRecord;
+use splitbrain_spec::RunSpec;
 
+use crate::cluster::ClusterHistory;
 use crate::cluster::windows::serving;
 use crate::input::periods::Periods;
 use crate::run_data::RunData;
@@ -97,6 +99,8 @@ pub(crate) struct Service<'a> {
     pub windows: &'a [Partition],
     pub faults: &'a [FaultRecord],
     pub availability: &'a Availability,
+    /// Whether one leader was observed for all keys.
+    pub has_one_leader: bool,
 }
 
 /// The downtimes of each estimate, measured when they are first needed.
@@ -149,13 +153,23 @@ impl RunData {
     }
 
     pub(crate) fn service(&self) -> Service<'_> {
-        let RunData { history, availability, .. } = self;
-        let crate::ClusterHistory { windows: partitions, faults, .. } = &self.cluster;
-        Service { history, windows: partitions, faults, availability }
+        Service::new(&self.plan, &self.history, &self.cluster, &self.availability)
     }
 }
 
 impl<'a> Service<'a> {
+    pub fn new(
+        plan: &RunSpec,
+        history: &'a History,
+        cluster: &'a ClusterHistory,
+        availability: &'a Availability,
+    ) -> Service<'a> {
+        let is_sharded = plan.target.traits.sharded == Some(true) || cluster.has_shard_leaders();
+        let has_one_leader = !is_sharded && !cluster.claims.is_empty();
+        let (windows, faults) = (&cluster.windows, &cluster.faults);
+        Service { history, windows, faults, availability, has_one_leader }
+    }
+
     pub fn downtimes(self, estimate: Estimate) -> Downtimes {
         let of_nodes = estimate.apply(Outages::new(self.history, self.windows, self.availability));
         let rule = ServiceRule::new(&self.history.operations, self.windows);
@@ -288,8 +302,10 @@ impl<'a> Requests<'a> {
             let periods = periods.iter().filter(|it| partial.overlap(it.start, it.end));
             Vec::from_iter(periods.filter_map(|it| self.worst_shard(&it, needs_evidence)))
         };
-        // A node that gets few requests for a shard has no outage, so a partial one at any node suffices.
-        let proven = of_shards(&Periods::from_iter(candidates.iter().chain(partial.iter())), true);
+        // A node that gets few requests for a shard has no outage, so a partial one at any node suffices. Under one
+        // leader, a node without an outage shows that the rare failures of a key were separate ones.
+        let at_any_node = partial.iter().filter(|_| !self.service.has_one_leader);
+        let proven = of_shards(&Periods::from_iter(candidates.iter().chain(at_any_node)), true);
         let possible = if needs_evidence { Vec::new() } else { of_shards(&candidates, false) };
         let down = Periods::from_iter(whole.iter().chain(proven).chain(possible));
         let mut outages = Vec::new();

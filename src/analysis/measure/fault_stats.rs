@@ -12,6 +12,7 @@ use splitbrain_faults::kinds::partition::PARTITION;
 use splitbrain_support::text;
 
 use super::downtime::{Estimate, Service};
+use crate::cluster::ClusterHistory;
 use crate::cluster::windows::{Episodes, faults_of};
 use crate::input::recorded::Recorded;
 
@@ -62,11 +63,11 @@ pub fn by_kind(rows: &[FaultStats]) -> BTreeMap<&str, Vec<(usize, &FaultStats)>>
 /// A row for each window. [`unverified`](crate::judge::unverified::unverified) adds the verification.
 pub(crate) fn measure(
     recorded: &Recorded,
-    windows: &[Partition],
+    cluster: &ClusterHistory,
     availability: &Availability,
 ) -> Vec<FaultStats> {
-    let history = &recorded.reading.history;
-    let service = Service { history, windows, faults: &recorded.faults, availability };
+    let (history, windows) = (&recorded.reading.history, &cluster.windows[..]);
+    let service = Service::new(&recorded.plan, history, cluster, availability);
     let all = service.downtimes(Estimate::Measured);
     let (episodes, is_truncated) = (Episodes::of(recorded), recorded.is_truncated());
     let row = |(position, window): (usize, &Partition)| {

@@ -20,4 +20,5 @@ pub(crate) mod seconds;
 pub(crate) mod side_downtime;
 pub(crate) mod sparkline;
 pub(crate) mod stale;
+pub mod unrecovered;
 pub(crate) mod visibility;

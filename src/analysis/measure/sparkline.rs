@@ -59,11 +59,15 @@ pub fn course(data: &RunData) -> Course {
     let slice = |at: Time| at.since(from).as_nanos() as f64 / width;
     let cuts = data.cluster.windows.iter().map(|cut| (slice(cut.began), slice(cut.heal_commanded)));
     let rule = ServiceRule::new(&data.history.operations, &data.cluster.windows);
+    let is_stopped = |node: &Name, at: usize| {
+        let mut stops = data.cluster.faults.iter().filter(|it| it.silences(node));
+        stops.any(|it| slice(it.began) < (at + 1) as f64 && (at as f64) < slice(it.heal_commanded))
+    };
     let lane = |&class: &Class| {
         let due = data.history.operations.iter().filter(|operation| {
             operation.class() == Some(class) && (from..to).contains(&operation.due())
         });
-        lane(class, &data.availability.nodes, due, |operation| {
+        lane(class, &data.availability.nodes, due, is_stopped, |operation| {
             let in_time = rule.is_served_within(operation, data.availability.latency_bound);
             (slice(operation.due()) as usize, in_time)
         })
@@ -76,6 +80,7 @@ fn lane<'a>(
     class: Class,
     nodes: &[Name],
     operations: impl Iterator<Item = &'a Operation>,
+    is_stopped: impl Fn(&Name, usize) -> bool,
     judge: impl Fn(&Operation) -> (usize, bool),
 ) -> Lane {
     let mut counts = vec![[(0_u32, 0_u32); SLICES]; nodes.len()];
@@ -91,9 +96,21 @@ fn lane<'a>(
         let asked = counts.iter().map(move |node| node[slice]).filter(|(_, all)| *all > 0);
         asked.map(|(yes, all)| percent(yes, all))
     };
+    // The clients of a node that does not respond send few requests, so it has none in many slices.
+    let estimate = |(node, own): (&Name, &[(u32, u32); SLICES]), slice: usize| {
+        let share = |(yes, all): &(u32, u32)| (*all > 0).then(|| percent(*yes, *all));
+        let before = own[..=slice].iter().rev().find_map(share);
+        let after = own[slice..].iter().find_map(share);
+        let stopped = (own[slice].1 == 0 && is_stopped(node, slice)).then_some(0);
+        [before, after, stopped].into_iter().flatten().min()
+    };
+    let worst = |slice: usize| {
+        shares(slice).next()?;
+        nodes.iter().zip(&counts).filter_map(|it| estimate(it, slice)).min()
+    };
     Lane {
         class,
-        worst: Shares((0..SLICES).map(|slice| shares(slice).min()).collect()),
+        worst: Shares((0..SLICES).map(worst).collect()),
         best: Shares((0..SLICES).map(|slice| shares(slice).max()).collect()),
     }
 }
@@ -129,6 +146,22 @@ mod tests {
         assert_eq!(lane(Class::Read).worst.0.len(), SLICES);
         let text = serde_json::to_string(&course).unwrap();
         assert_eq!(serde_json::from_str::<Course>(&text).unwrap(), course);
+    }
+
+    #[test]
+    fn a_node_that_gets_few_requests_is_not_shown_as_serving_between_its_failures() {
+        let mut data = synthetic::stale_reads();
+        let cut = data.cluster.windows[0].began..data.cluster.windows[0].heal_commanded;
+        let mut failures = 0..;
+        data.history.operations.retain(|it| {
+            let is_blocked = it.node.as_deref() == Some("n1") && cut.contains(&it.due());
+            !is_blocked || it.class() == Some(Class::Write) && failures.next().unwrap() % 40 == 0
+        });
+        let course = course(&data);
+        let (from, to) = course.cuts[0];
+        let writes = course.lanes.iter().find(|it| it.class == Class::Write).unwrap();
+        let during = &writes.worst.0[from as usize + 2..to as usize - 2];
+        assert!(during.iter().flatten().all(|it| *it == 0), "{during:?}");
     }
 
     #[test]

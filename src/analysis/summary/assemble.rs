@@ -247,6 +247,7 @@ fn verdict(
             (
                 String::new(),
                 fault_effects::told(
+                    &recorded.reading.history,
                     faults,
                     &judged.cluster.windows,
                     &judged.availability,

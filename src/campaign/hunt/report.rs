@@ -50,6 +50,8 @@ struct Page<'a> {
     record: &'a Record,
     findings: &'a [Finding<'a>],
     directory: &'a Path,
+    /// That of the whole hunt. The page shows it last, and not as the way to reproduce a finding.
+    command: &'a str,
 }
 
 impl Page<'_> {
@@ -251,12 +253,13 @@ pub(crate) fn write(
     findings: &[Finding<'_>],
     directory: &Path,
 ) -> io::Result<PathBuf> {
-    let mut titled = result.clone();
+    let mut titled = TestResult { command: String::new(), ..result.clone() };
     titled.subject = format!("Hunt of {}", result.subject);
     if !findings.is_empty() {
         titled.outcome.headline = table::count(&shown(findings));
     }
-    let page = Page { result: &titled, record, findings, directory: &directory.canonicalize()? };
+    let (command, real_path) = (&result.command, &directory.canonicalize()?);
+    let page = Page { result: &titled, record, findings, directory: real_path, command };
     let page = direction::visible(&page.html().map_err(io::Error::other)?);
     let mut explained = result.clone();
     for ((_, part), finding) in explained.parts.iter_mut().zip(findings) {

@@ -1,6 +1,7 @@
 //! Plans the control runs of a recorded run.
 
 use std::fs;
+use std::path::{Path, PathBuf};
 
 use splitbrain_spec::config::syntax::{Statement, Syntax};
 use splitbrain_spec::config::{ServerFile, ServerInput};
@@ -190,7 +191,10 @@ fn line_in_original(
     syntax: Syntax,
     statement: &Statement,
 ) -> Option<usize> {
-    let mut paths = plan.target.config.files.keys();
+    let of_target = plan.target.config.files.keys().cloned();
+    let of_flags = plan.request.overrides.config.iter().map(PathBuf::from);
+    let beside_workload = Path::new(&plan.request.workload).with_file_name(&file.name);
+    let mut paths = of_flags.chain(of_target).chain([beside_workload]);
     let text = fs::read_to_string(paths.find(|it| it.ends_with(&file.name))?).ok()?;
     let statements = syntax.parse(&text).ok()?;
     let same =

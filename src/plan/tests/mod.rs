@@ -21,6 +21,7 @@ mod newcomer;
 mod node_options;
 mod own_target;
 mod parent_file;
+mod predictions;
 mod recipes;
 mod refused;
 mod roles;

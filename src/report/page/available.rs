@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use splitbrain_analysis::RunData;
 use splitbrain_analysis::measure::downtime::{Estimate, ServiceOutage};
+use splitbrain_analysis::measure::unrecovered::Unrecovered;
 use splitbrain_checkers::availability::{
     Answered, Class, FirstSuccess, Level, Outage, Period, Recovery, Row,
 };
@@ -278,11 +279,13 @@ fn recovery_cell(data: &RunData, rows: &[&Recovery]) -> RecoveryCell {
         Some(FirstSuccess::After { time }) => text::duration(time),
         Some(FirstSuccess::Never { .. }) => {
             let failed = rows.iter().filter(|it| matches!(success(it), FirstSuccess::Never { .. }));
-            let windows = failed.filter_map(|it| data.availability.window(period(it.partition)));
-            let observed = windows.map(|window| window.to.since(window.from)).max();
-            match observed.filter(|time| !time.is_zero()) {
-                Some(time) => format!("not within {}", text::duration(time)),
-                None => "not observed".to_string(),
+            let state = |it: &&Recovery| {
+                Unrecovered::of(&data.history, &data.availability, it, period(it.partition))
+            };
+            match failed.map(state).max() {
+                Some(Unrecovered::Down(time)) => format!("not within {}", text::duration(time)),
+                Some(Unrecovered::Intermittent) => "intermittent errors".to_string(),
+                _ => "not observed".to_string(),
             }
         }
         Some(FirstSuccess::NotExercised) | None => "no requests".to_string(),
@@ -364,9 +367,12 @@ mod tests {
         let mut data = synthetic::stale_reads();
         data.availability.recoveries[0].after_heal = FirstSuccess::NotExercised;
         data.availability.recoveries[1].after_heal = FirstSuccess::Never { attempted: 12 };
-        let cell = |i: usize| recovery_cell(&data, &[&data.availability.recoveries[i]]);
-        assert_eq!(cell(0).after_heal, "no requests");
-        assert_eq!(cell(1).after_heal, "not within 2 s");
+        let cell =
+            |data: &RunData, i: usize| recovery_cell(data, &[&data.availability.recoveries[i]]);
+        assert_eq!(cell(&data, 0).after_heal, "no requests");
+        assert_eq!(cell(&data, 1).after_heal, "intermittent errors");
+        data.history.operations.clear();
+        assert_eq!(cell(&data, 1).after_heal, "not within 2 s");
     }
 
     #[test]

@@ -33,7 +33,7 @@ use chart::Facts;
 use html::HtmlError;
 use recording::Recording;
 use serde::Serialize;
-use splitbrain_analysis::{PhaseSpan, RunData};
+use splitbrain_analysis::{FailureCause, PhaseSpan, RunData};
 use splitbrain_checkers::clock::Clock;
 use splitbrain_checkers::finding::Witness;
 use splitbrain_support::text::{self, direction};
@@ -148,6 +148,16 @@ fn embedded(value: &impl Serialize) -> serde_json::Result<String> {
 
 fn data_script(id: &str, value: &impl Serialize) -> serde_json::Result<String> {
     Ok(format!("<script type=\"application/json\" id=\"{id}\">{}</script>\n", embedded(value)?))
+}
+
+/// The cause of a failure with its experiments and its fix, as HTML.
+pub fn cause(cause: &FailureCause) -> askama::Result<String> {
+    #[derive(Template)]
+    #[template(path = "page/cause.html")]
+    struct Lines<'a> {
+        cause: &'a FailureCause,
+    }
+    Lines { cause }.render()
 }
 
 /// Text that may quote data as HTML, bounded in length.

@@ -193,7 +193,7 @@ pub fn discarded_note(data: &RunData) -> Option<String> {
             let (nodes, writes) =
                 (text::list(&side.nodes), text::count(side.acknowledged, "write", "writes"));
             format!(
-                "In {} {fault}, {nodes} acknowledged {writes} and lost at least {}.",
+                "During {} {fault}, {nodes} acknowledged {writes} and lost at least {} of them.",
                 data.stretch(),
                 text::thousands(side.lost as u64)
             )

@@ -184,6 +184,7 @@ fn the_leader_of_two_nodes_is_not_isolated_with_its_follower() {
             splitbrain_spec::sample::plan(&["n1".into(), "n2".into()]).target.nodes;
         let (from, to) = (data.phases[0].from, partition.heal_commanded);
         data.cluster.claims = vec![splitbrain_analysis::LeaderSpan { node: "n1".into(), from, to }];
+        data.cluster.voters = partition.components.concat();
         data.cluster.partitions = vec![partition];
         let notes = splitbrain_analysis::warnings(&data).concat();
         assert_eq!(notes.contains("no other leader was observed"), is_reported, "{name}: {notes}");

@@ -18,7 +18,7 @@ const NOT_MEASURED: &str = "-";
 const ALIKE: f64 = 1.1;
 
 const METRICS: [(Quantity, &str); 5] = [
-    (Quantity::Outage, "longest outage"),
+    (Quantity::Outage, "longest outage of a node"),
     (Quantity::Stale, "stale reads"),
     (Quantity::StaleBy, "stale by at most"),
     (Quantity::Lost, "lost writes"),

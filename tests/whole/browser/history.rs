@@ -85,6 +85,15 @@ fn the_history_browser_leads_from_one_violation_to_the_next() {
     assert_eq!(tab.evaluate(&count("#history-diagram .op")), 5);
     assert_eq!(tab.evaluate(&count("#history-diagram .culprit")), 1);
 
+    let select = |id: &str, value: &str| {
+        let menu = format!("document.getElementById('{id}')");
+        format!("{menu}.value = '{value}'; {menu}.dispatchEvent(new Event('change'))")
+    };
+    tab.evaluate(&select("history-node", "n3"));
+    tab.wait_for("#history-diagram .gap", "+1");
+    assert_eq!(tab.evaluate(&count("#history-diagram .op")), 3);
+    tab.evaluate(&select("history-node", ""));
+
     // A correct read names its write, and is no violation.
     tab.click("#history-diagram .op", "r -> 2");
     tab.wait_for("#history-details", "r -> 2 at n2 saw w(2) at n1");

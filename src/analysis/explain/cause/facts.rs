@@ -13,7 +13,7 @@ use splitbrain_support::text;
 
 use super::minority::{self, Served};
 use crate::explain::diagnosis::stacks;
-use crate::explain::story;
+use crate::explain::story::{self, Pattern};
 use crate::explain::violations;
 use crate::input::describe::{end, is_write};
 use crate::judge::checks::{CheckResult, ClientFailure, Quoted, Role, ServerFailure};
@@ -65,6 +65,15 @@ pub(super) enum Fact {
     },
     /// A power cut lost writes, although no file had unsynced data.
     WritesOnlyInMemory,
+    /// The lost writes vanished in a power cut. `file` lost most.
+    UnsyncedData {
+        file: String,
+        bytes: u64,
+    },
+    /// The isolated node lost only the writes from before its restart.
+    LostInRestart {
+        node: Name,
+    },
     RepeatedIncrements {
         count: Option<usize>,
     },
@@ -185,6 +194,9 @@ fn of_data(run: &RunData, result: &CheckResult) -> Option<Fact> {
     if is_loss(result) && run.cluster.faults.iter().any(FaultRecord::had_nothing_to_discard) {
         return Some(Fact::WritesOnlyInMemory);
     }
+    if let Some(fact) = unsynced_data(run) {
+        return Some(fact);
+    }
     let has_leader = !run.cluster.claims.is_empty();
     // A leaderless store of this kind is meant to serve without a majority.
     if run.plan.workload.weak_verdict().is_some() && !(is_loss(result) && has_leader) {
@@ -200,10 +212,19 @@ fn of_data(run: &RunData, result: &CheckResult) -> Option<Fact> {
             .map(|it| Fact::WeakIsolation { level: it.clone() });
     }
     if let Some(Served { nodes, count }) = minority::writes(run) {
-        return Some(Fact::WritesWithoutMajority { nodes, count });
+        let restarted = minority::lost_in_restart(run, &nodes).cloned();
+        let in_restart = restarted.map(|node| Fact::LostInRestart { node });
+        return in_restart.or(Some(Fact::WritesWithoutMajority { nodes, count }));
     }
     let Served { nodes, count } = minority::reads(run).filter(|_| !is_loss(result))?;
     Some(Fact::StaleReadsWithoutMajority { nodes, count })
+}
+
+fn unsynced_data(run: &RunData) -> Option<Fact> {
+    let is_shown = run.diagnosis.story.patterns.contains(&Pattern::UnsyncedData);
+    let discards = run.cluster.faults.iter().filter_map(FaultRecord::largest_discard);
+    let (file, bytes) = discards.max_by_key(|it| it.1).filter(|_| is_shown)?;
+    Some(Fact::UnsyncedData { file: text::plain(file), bytes })
 }
 
 /// Whether it is a violated invariant of the user's SQL, which no lost commit explains.
@@ -242,7 +263,9 @@ impl Fact {
     /// The nodes that did wrong.
     pub fn nodes(&self) -> Vec<Name> {
         match self {
-            Fact::ServerExited { node, .. } | Fact::LoggedError { node, .. } => vec![node.clone()],
+            Fact::ServerExited { node, .. }
+            | Fact::LoggedError { node, .. }
+            | Fact::LostInRestart { node } => vec![node.clone()],
             Fact::WritesWithoutMajority { nodes, .. }
             | Fact::StaleReadsWithoutMajority { nodes, .. } => nodes.clone(),
             _ => Vec::new(),

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, HashSet};
 use splitbrain_checkers::history::{Name, Operation, Outcome};
 use splitbrain_checkers::partition::{Partition, Proof as Verification};
 
+use crate::cluster::faults::Fault;
 use crate::explain::violations::Proof;
 use crate::input::describe::{is_read, is_write};
 use crate::run_data::RunData;
@@ -40,6 +41,23 @@ pub(super) fn writes(run: &RunData) -> Option<Served> {
     let own =
         at_side.filter(is_acknowledged).filter(|it| minority_of(run, it).as_ref() == Some(&nodes));
     Some(Served { count: own.count(), nodes })
+}
+
+/// The node of the side that crashed after all lost writes, if the side's later writes without a majority survived.
+pub(super) fn lost_in_restart<'n>(run: &RunData, side: &'n [Name]) -> Option<&'n Name> {
+    let all = &run.answered().operations;
+    let lost: HashSet<u64> = run.durability.lost_writes.iter().copied().collect();
+    let last_loss = all.iter().filter(|it| lost.contains(&it.index)).map(|it| it.invoke).max()?;
+    let is_served_after = |fault: &Fault<'_>| {
+        let later = all.iter().filter(|it| fault.ended < it.invoke);
+        let mut writes = later.filter(|it| it.outcome == Outcome::Ok && is_write(it));
+        writes.any(|it| minority_of(run, it).as_deref() == Some(side))
+    };
+    let faults = Fault::all(&run.cluster);
+    side.iter().find(|node| {
+        let mut crashes = faults.iter().filter(|it| it.ends_process(node));
+        crashes.any(|it| last_loss < it.ended && is_served_after(it))
+    })
 }
 
 /// The side with the most reads that missed a write which the majority had acknowledged in the same partition.

@@ -119,9 +119,7 @@ impl<'r> Case<'r> {
         };
         // No setting of the recipes explains the failure of a process, or an increment that was applied twice.
         let may_be_documented = !is_repeated && result.is_none_or(|it| !it.role().is_of_process());
-        let experiments = run.diagnosis.experiments.as_ref();
-        let experiments =
-            experiments.filter(|it| it.symptom == reason.name && it.workload == run.plan.member);
+        let experiments = run.experiments().filter(|it| it.symptom == reason.name);
         Some(Case {
             run,
             reason,

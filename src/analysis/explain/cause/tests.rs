@@ -196,6 +196,27 @@ fn a_stuck_client_is_certain_only_beside_a_process_that_was_served() {
 }
 
 #[test]
+fn a_restart_is_named_if_the_later_writes_of_the_minority_survived() {
+    let operations = "1 write@x 1 110..111; 1 write@y 1 150..151; 2 read@x -> nil 220..221";
+    let mut run = stale_reads();
+    run.history = synthetic::of_operations(operations, 1).history;
+    run.plan.target.clients = Clients::Beside;
+    run.diagnosis.violations.clear();
+    let mut restart = fault("kill", json!({}));
+    (restart.commanded, restart.began, restart.heal_commanded) = (Time(120), Time(120), Time(130));
+    restart.nodes.truncate(1);
+    run.cluster.faults = vec![restart];
+    for (lost, fact) in
+        [(1, "n1 lost the writes from before its restart"), (2, "without a majority")]
+    {
+        run.durability.lost_writes =
+            run.history.operations[..lost].iter().map(|it| it.index).collect();
+        let cause = of_run(&run).unwrap();
+        assert!(cause.text.contains(fact), "{cause:?}");
+    }
+}
+
+#[test]
 fn a_write_that_succeeds_while_every_server_is_down_is_the_fault_of_the_client() {
     let mut run = with_code(stale_reads(), "tags.py");
     run.durability.lost = 1;

@@ -154,6 +154,12 @@ fn fact_clause(fact: &Fact) -> String {
         Fact::WritesOnlyInMemory => {
             "the power cut lost writes although no file had unsynced data".into()
         }
+        Fact::UnsyncedData { file, bytes } => {
+            format!("a power cut discarded {} unsynced bytes of {file}", text::thousands(*bytes))
+        }
+        Fact::LostInRestart { node } => {
+            format!("{node} lost the writes from before its restart, and kept the later ones")
+        }
         Fact::RepeatedIncrements { .. } => {
             "increments were applied more often than they were requested".into()
         }
@@ -196,7 +202,7 @@ fn with_steps(case: &Case<'_>, fix: String) -> String {
         }
         Some(Fact::Divergence) => (
             String::new(),
-            "If a repair is only slow, raise `settle`. If it diverges by design, pass `--diverges`.",
+            "If a repair is slow, raise `settle`. If it diverges by design, pass `--diverges`.",
         ),
         Some(Fact::Conflicts) => {
             (String::new(), "If it is meant to be last-write-wins, pass `--assume AP`.")
@@ -227,9 +233,7 @@ fn open_step(case: &Case<'_>, suspects: &[Suspect]) -> String {
     let has_unplayed = case.results.as_ref().is_some_and(|it| !it.wanted.is_empty());
     match suspects {
         _ if has_unplayed => "The experiments ended early. Repeat them with a longer `--for`.",
-        _ if case.results.is_none() && can_tell_apart(suspects) => {
-            "Run `explain`, which repeats the run with one change at a time."
-        }
+        _ if case.results.is_none() && can_tell_apart(suspects) => "Run `explain`.",
         [.., Suspect::Limit] => "If the system was not designed to meet the limit, relax it.",
         [Suspect::Driver, ..] => "Test the driver with `splitbrain driver-test`.",
         [Suspect::FaultCommand, ..] => "Run it with `kill` in place of that fault.",

@@ -19,6 +19,9 @@ use crate::explain::violations::{Proof, Violation};
 use crate::input::describe::{end, is_read, is_transaction, is_write};
 use crate::judge::checks::{CheckResult, Role};
 
+/// In bytes, with its key and its framing.
+const SMALLEST_WRITE: usize = 4;
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Pattern {
@@ -57,7 +60,9 @@ impl Pattern {
             Pattern::Rollback => "A replaced leader's last writes were lost",
             Pattern::UnsyncedData => "The write vanished in a power cut that discarded data",
             Pattern::Divergence => "Recovered replicas still differed at the deadline",
-            Pattern::NoFaultNeeded => "The check was violated before any fault",
+            Pattern::NoFaultNeeded => {
+                "The check was violated before any fault, or in a run without one"
+            }
         }
     }
 }
@@ -130,7 +135,11 @@ impl<'r> Evidence<'r> {
             power_cut: missing.and_then(|write| power_cut(record, write, subject.time)),
             diverges: diverges(record, subject),
             is_faultless: record.disturbed.is_none()
-                || violated_before_faults(record, &subject.finding.check).is_some(),
+                || violated_before_faults(record, &subject.finding.check).is_some()
+                || record
+                    .run
+                    .experiments()
+                    .is_some_and(|it| it.needs_no_fault(&subject.finding.check)),
         }
     }
 
@@ -353,8 +362,17 @@ fn power_cut<'r>(record: &Record<'r>, write: &Operation, missed: Time) -> Option
     let was_missing = stale_reads(record).any(|(read, it)| {
         it.index == write.index && is_at(read, holder) && end(read) < fault.commanded
     });
-    (seen < fault.began && !was_missing && fault.record()?.discarded_data_of(holder))
-        .then_some(fault)
+    let has_discarded = fault.record()?.discarded_data_of(holder) && may_hold_loss(record);
+    (seen < fault.began && !was_missing && has_discarded).then_some(fault)
+}
+
+/// Whether the power cuts discarded enough to hold all lost writes. Otherwise, the store has lost synced data.
+fn may_hold_loss(record: &Record<'_>) -> bool {
+    let run = record.run;
+    let size = run.plan.workload.data.value_size.unwrap_or(SMALLEST_WRITE);
+    let discarded: Option<u64> =
+        run.cluster.faults.iter().map(|it| it.most_discarded_bytes()).sum();
+    discarded.is_none_or(|bytes| bytes >= (run.durability.lost * size) as u64)
 }
 
 /// Beside another violation, a divergence counts if it is on the key of a stale read, or if the nodes' last

@@ -8,7 +8,7 @@ use splitbrain_checkers::history::{Operation, Time};
 use super::facts::Remark;
 use super::order::with_concurrency;
 use super::outage::{Downtimes, hang_before_faults};
-use super::patterns::{Evidence, violated_before_faults};
+use super::patterns::{Evidence, Pattern, violated_before_faults};
 use super::record::Record;
 use super::subject::Subject;
 use super::suspects::Suspects;
@@ -30,7 +30,10 @@ pub(super) fn of_violation<'r>(
     evidence: &Evidence<'r>,
 ) -> Vec<Event> {
     let suspects = Suspects::of(record, subject, evidence.fault());
-    let (faults, trail) = (&suspects.faults, &subject.trail);
+    // A fault would distract from a violation that needs none, unless it shows a pattern of its own.
+    let needs_no_fault = evidence.patterns() == [Pattern::NoFaultNeeded];
+    let faults = if needs_no_fault { &[] } else { &suspects.faults[..] };
+    let trail = &subject.trail;
     let mut injections = injections(record, faults).into_iter();
     let mut seen = HashSet::new();
     let mut operations = Vec::from_iter(trail.operations().filter(|it| seen.insert(it.index)));
@@ -57,8 +60,9 @@ pub(super) fn of_violation<'r>(
     let both =
         both.filter(|[first, last]| election.map_or(subject.start() <= last.to, |it| it == *first));
     let exit = exit(record, subject, &suspects);
-    let is_faultless =
-        faults.is_empty() && exit.is_none() && record.has_only_recorded_faults(subject.time);
+    let is_faultless = suspects.faults.is_empty()
+        && exit.is_none()
+        && record.has_only_recorded_faults(subject.time);
     let is_outage =
         subject.result.map(|it| it.role()) == Some(Role::Server(ServerFailure::NoRecovery));
     let outage = faults.first().filter(|_| is_outage);

@@ -278,6 +278,9 @@ fn unsynced_data_is_lost_in_the_power_cut_itself() {
     assert_eq!(cut(GONE, &ALL[2..]).patterns(), []);
     assert_eq!(cut(GONE, ALL).fault("kill", ALL, 60..70).patterns(), []);
     assert_eq!(cut(&format!("{GONE}; 1 read -> 1 150..151"), ALL).loses(0).patterns(), []);
+    let mut synced = cut(GONE, ALL);
+    synced.0.durability.lost = 66;
+    assert_eq!(synced.patterns(), []);
     let mut harmless = cut(GONE, ALL);
     harmless.0.cluster.faults[0].set_effect(Default::default());
     assert_eq!(harmless.patterns(), []);
@@ -311,7 +314,7 @@ fn no_fault_is_needed_only_for_what_showed_before_the_first() {
     assert_eq!(Scene::of(GONE).partition().loses(0).patterns(), []);
     assert_eq!(Scene::of(GONE).partition().violates("convergent", &[0]).patterns(), []);
     let mut interrupted = Scene::of(GONE);
-    interrupted.0.history.nemesis.push(synthetic::mark("fault", Time(100)));
+    interrupted.0.cluster.unhealed.push(synthetic::unhealed_fault(100));
     assert_eq!(interrupted.patterns(), []);
 }
 

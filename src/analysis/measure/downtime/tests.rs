@@ -63,6 +63,7 @@ fn run(interval: u64, mut reply: impl FnMut(&str, u64, u64) -> Reply) -> RunData
     run.cluster.windows =
         FAULTS.map(|it| synthetic::fault_window(at(it.start).0, at(it.end).0)).into();
     run.cluster.partitions = run.cluster.windows.clone();
+    run.cluster.claims.clear();
     let nodes = NODES.map(Name::from);
     run.availability =
         availability::check(&run.history, &run.cluster.windows, &nodes, &Default::default()).0;
@@ -233,6 +234,19 @@ fn a_shard_is_down_although_most_nodes_rarely_get_a_request_for_it() {
     });
     assert_down(&run, 7_000);
     assert_eq!(held("downtime<5s", &run), Held::Invalid);
+}
+
+#[test]
+fn separate_failures_of_a_rare_key_are_not_one_outage_under_one_leader() {
+    let is_brief_outage = |time| [5_000..5_300, 11_000..11_300].iter().any(|it| it.contains(&time));
+    let mut run = run(30, |node, key, time| match key {
+        _ if is_brief_outage(time) => Reply::Refused,
+        0 => Reply::NotSent,
+        _ => refused_if(node == "n1" && key < 4 && FAULTS[0].contains(&time)),
+    });
+    run.cluster.claims =
+        vec![crate::cluster::LeaderSpan { node: "n2".into(), from: at(0), to: at(END) }];
+    assert_eq!(held("downtime<2s", &run), Held::Valid);
 }
 
 #[test]

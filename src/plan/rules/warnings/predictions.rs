@@ -1,5 +1,6 @@
 //! The failures that follow from a workload itself, whatever the store does. A run that has one names it as its cause.
 
+use splitbrain_checkers::convergence;
 use splitbrain_faults::wipe;
 use splitbrain_spec::RunSpec;
 use splitbrain_spec::control::{Predicted, Prediction};
@@ -83,7 +84,7 @@ fn paused_lock_holder(RunSpec { workload, .. }: &RunSpec) -> Option<String> {
 /// The user's own store or client may recognise a repeated request.
 fn retried_increments(plan: &RunSpec) -> Option<String> {
     let has_built_in_requests = plan.workload.shell.is_none() && plan.target.folder.is_none();
-    let has_increments = plan.workload.data_type.name == "counter";
+    let has_increments = plan.workload.data_type.copies == Some(convergence::DataType::Counter);
     (plan.workload.load.retries > 0 && has_increments && has_built_in_requests).then(|| {
         "its `retries` repeat increments, which are not idempotent. Remove `retries`".into()
     })

@@ -43,7 +43,8 @@ struct Routed {
 }
 
 /// Index, position among the key's operations, process, node, start, duration, outcome, whether it
-/// writes, text, the indices of the writes that it saw, and the value that it read or wrote.
+/// writes, text, the indices of the writes that it saw, the value that it read or wrote, and its client's node
+/// if that differs.
 #[derive(Serialize)]
 pub struct Row<'a>(
     u64,
@@ -57,6 +58,7 @@ pub struct Row<'a>(
     String,
     Vec<u64>,
     Option<String>,
+    Option<&'a str>,
 );
 
 #[derive(Serialize)]
@@ -178,6 +180,7 @@ impl<'a> Selection<'_, 'a> {
             return Ok(());
         }
         let operation = self.operation(self.group.operations[at]);
+        let client = &self.recording.history.operations[self.group.operations[at]].node;
         let with_key = self.group.has_several_keys;
         let is_one_object = !with_key || operation.key.is_none();
         let value = describe::value(operation)
@@ -199,6 +202,7 @@ impl<'a> Selection<'_, 'a> {
                 .map(|it| self.operation(it).index)
                 .collect(),
             value.map(|value| text::plain(&format!("{value:#}"))),
+            client.as_deref().filter(|_| *client != operation.node),
         );
         self.size += embedded(&row)?.len() + 1;
         self.rows.insert(at, row);

@@ -2,7 +2,7 @@
 
 import { recorded } from "./data.js";
 import { drawDetails } from "./details.js";
-import { drawDiagram } from "./diagram.js";
+import { drawBeyond, drawDiagram } from "./diagram.js";
 import { element } from "./dom.js";
 import { onNavigation, unfold } from "./folds.js";
 import { counted, nounsOf } from "./format.js";
@@ -47,11 +47,15 @@ function show(view) {
   const related = relatedTo(view);
   menu("history-key").selectedIndex = recorded.keys.indexOf(view.key);
   menu("history-kind").value = view.kind;
+  menu("history-node").value = view.node;
+  const lacksKind = view.kind && view.key.violations.every((it) => it.kind !== view.kind);
+  element("history-unmatched").textContent = lacksKind ? `This key has no ${nounsOf(view.kind)[1]}.` : "";
   drawPager(view);
   pointTo("history-scope", { ...view, showsAll: !view.showsAll });
   element("history-scope").textContent = view.showsAll ? "Show the evidence" : "Show all operations";
   drawDetails(element("history-details"), view, related);
   drawDiagram(element("history-diagram"), view, related);
+  drawBeyond(element("history-beyond"), view);
   drawMinimap(element("history-minimap"), view);
 }
 
@@ -60,8 +64,11 @@ function fillMenus() {
     const located = violations > 0 ? `${counted(violations, ["violation", "violations"])}, ` : "";
     return new Option(`${name} (${located}${counted(operations, ["operation", "operations"])})`);
   }));
-  const kinds = recorded.kinds.filter(([kind]) => violationViews({ kind, showsAll: false }).length > 0);
+  const kinds = recorded.kinds.filter(([kind]) => violationViews({ kind, showsAll: false, node: "" }).length > 0);
   menu("history-kind").append(new Option("all", ""), ...kinds.map(([kind]) => new Option(nounsOf(kind)[1], kind)));
+  const nodes = new Set(recorded.keys.flatMap((key) => key.operations.map((it) => it.node)).filter(Boolean));
+  const sorted = [...nodes].sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
+  menu("history-node").append(new Option("all", ""), ...sorted.map((node) => new Option(node, node)));
 }
 
 export function startBrowser() {
@@ -88,7 +95,11 @@ export function startBrowser() {
     const key = recorded.keys[menu("history-key").selectedIndex];
     const first = violationViews(view).find((it) => it.key === key);
     const other = viewAt(`#history?${new URLSearchParams({ key: key.name })}`);
-    location.hash = addressOf(first ?? { ...other, showsAll: view.showsAll });
+    location.hash = addressOf(first ?? { ...other, kind: view.kind, showsAll: view.showsAll, node: view.node });
+  });
+  menu("history-node").addEventListener("change", () => {
+    const node = menu("history-node").value;
+    location.hash = addressOf({ ...view, node, showsAll: view.showsAll || node !== "" });
   });
   menu("history-kind").addEventListener("change", () => {
     const all = violationViews({ ...view, kind: menu("history-kind").value });

@@ -7,7 +7,8 @@ import { element } from "./dom.js";
  * @property {number} index its invocation in the history file
  * @property {number} position among all operations of its key, including those that the page omits
  * @property {number} process
- * @property {string} node empty if the history names none
+ * @property {string} node the server if it is known, and else the client's node; empty if the history names none
+ * @property {string | null} client the client's node, if another one served it
  * @property {number} start
  * @property {number | null} end null if it never completed
  * @property {"ok" | "fail" | "info"} outcome
@@ -60,16 +61,16 @@ import { element } from "./dom.js";
 
 /**
  * @typedef {[number, number, number, string, number, number | null, Operation["outcome"], number,
- *   string, number[], string | null]} Row
+ *   string, number[], string | null, string | null]} Row
  */
 
 /**
  * @param {Row} row
  * @returns {Operation}
  */
-function toOperation([index, position, process, node, start, duration, outcome, writes, text, saw, value]) {
+function toOperation([index, position, process, node, start, duration, outcome, writes, text, saw, value, client]) {
   const end = duration === null ? null : start + duration;
-  return { index, position, process, node, start, end, outcome, writes: writes === 1, text, saw, value };
+  return { index, position, process, node, start, end, outcome, writes: writes === 1, text, saw, value, client };
 }
 
 /** @returns {History} */

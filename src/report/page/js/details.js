@@ -62,8 +62,9 @@ export function drawDetails(container, view, related) {
   const violated = violation?.check ? `violates ${violation.check}` : "";
   const context = violation ? [violated, violation.timing] : [`event ${operation.index} of the history`];
   const rows = related.map((it) => {
+    const { node, process, client } = it.operation;
     const { place, statements } = view.key.routed[it.operation.index] ??
-      { place: `${it.operation.node} p${it.operation.process}`, statements: [] };
+      { place: client ? `${node}, for p${process} of ${client}` : `${node} p${process}`, statements: [] };
     return html("tr", { class: roleClass(it.role) },
       html("td", { class: "role" }, it.role === "evidence" ? "" : roleName(it.role)),
       html("td", { class: "nowrap" }, interval(it.operation, view)),

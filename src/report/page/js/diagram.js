@@ -45,20 +45,48 @@ export function roleClass(role) {
 }
 
 /**
+ * The operations of the selected node, as those before, within and after the reach of the selected operation.
+ * @param {View} view
+ */
+function byReach({ key, operation, node }) {
+  const own = key.operations.filter((it) => !node || it.node === node);
+  const selected = own.filter((it) => it.position < operation.position).length;
+  const [from, to] = [Math.max(0, selected - REACH), selected + REACH + 1];
+  return { own, earlier: own.slice(0, from), within: own.slice(from, to), later: own.slice(to) };
+}
+
+/**
  * The related operations, with as many neighbours as the view and the screen allow.
  * @param {View} view
  * @param {Related[]} related
  * @param {number} width
  */
-function visibleItems({ key, operation, showsAll }, related, width) {
+function visibleItems(view, related, width) {
   const texts = new Map(related.map((it) => [it.operation, it.text]));
   const room = width - related.reduce((sum, it) => sum + 7 * it.text.length + 50, 150);
   const neighbours = Math.max(0, Math.min(3, Math.floor(room / (related.length * 190))));
-  const selected = key.operations.indexOf(operation);
-  /** @type {(it: Operation, at: number) => boolean} */
-  const isVisible = (it, at) => (showsAll && Math.abs(at - selected) <= REACH) ||
-    related.some((other) => Math.abs(other.operation.position - it.position) <= neighbours);
-  return key.operations.filter(isVisible).map((it) => ({ operation: it, text: texts.get(it) ?? it.text }));
+  const { own, within } = byReach(view);
+  /** @param {Operation} it */
+  const isNeighbour = (it) => related.some((other) => Math.abs(other.operation.position - it.position) <= neighbours);
+  const visible = new Set([...texts.keys(), ...own.filter(isNeighbour), ...(view.showsAll ? within : [])]);
+  const operations = view.key.operations.filter((it) => visible.has(it));
+  return operations.map((it) => ({ operation: it, text: texts.get(it) ?? it.text }));
+}
+
+/**
+ * Links to the operations beyond the reach of the diagram.
+ * @param {HTMLElement} container
+ * @param {View} view
+ */
+export function drawBeyond(container, view) {
+  const { earlier, later } = byReach(view);
+  /** @type {(operations: Operation[], nearest: Operation | undefined, word: string) => HTMLElement[]} */
+  const link = (operations, nearest, word) => {
+    if (!nearest || !view.showsAll) return [];
+    const text = counted(operations.length, [`${word} operation`, `${word} operations`]);
+    return [html("a", { class: "button", href: addressOf(selecting(view, nearest)) }, text)];
+  };
+  container.replaceChildren(...link(earlier, earlier.at(-1), "earlier"), " ", ...link(later, later.at(0), "later"));
 }
 
 /**

@@ -1,5 +1,5 @@
 // What the history browser shows, and its address:
-// #history?key=NAME&operation=INDEX&kind=KIND&violation=NUMBER&show=all. Every part is optional.
+// #history?key=NAME&operation=INDEX&kind=KIND&violation=NUMBER&show=all&node=NAME. Every part is optional.
 
 import { recorded } from "./data.js";
 
@@ -14,6 +14,7 @@ import { recorded } from "./data.js";
  * @property {Violation | undefined} violation one that the selected operation stands for
  * @property {string} kind "Next" and "Previous" visit only this kind, unless it is empty
  * @property {boolean} showsAll whether the diagram has all operations, or only the evidence
+ * @property {string} node the diagram has only the evidence and the operations of this node, unless it is empty
  */
 
 /** @typedef {{ operation: Operation, role: string, text: string }} Related */
@@ -26,12 +27,13 @@ export function isViewAddress(hash) {
 }
 
 /** @param {View} view */
-export function addressOf({ key, operation, violation, kind, showsAll }) {
+export function addressOf({ key, operation, violation, kind, showsAll, node }) {
   const query = new URLSearchParams({ key: key.name, operation: String(operation.index) });
   const alike = key.violations.filter((other) => other.operation === operation.index);
   if (violation && alike.length > 1) query.set("violation", String(alike.indexOf(violation) + 1));
   if (kind) query.set("kind", kind);
   if (showsAll) query.set("show", "all");
+  if (node) query.set("node", node);
   return PREFIX + query;
 }
 
@@ -59,7 +61,7 @@ export function viewAt(hash) {
     key.operations[key.operations.length - 1];
   const alike = key.violations.filter((violation) => violation.operation === operation.index);
   const violation = alike[Number(query.get("violation")) - 1] ?? alike.find(isWanted) ?? alike.at(0);
-  return { key, operation, violation, kind, showsAll: query.get("show") === "all" };
+  return { key, operation, violation, kind, showsAll: query.get("show") === "all", node: query.get("node") ?? "" };
 }
 
 /**
@@ -73,14 +75,14 @@ export function selecting(view, operation) {
 
 /**
  * A view of each violation of a kind, or of all kinds: key by key, and in time order within a key.
- * @param {Pick<View, "kind" | "showsAll">} options
+ * @param {Pick<View, "kind" | "showsAll" | "node">} options
  * @returns {(View & { violation: Violation })[]}
  */
-export function violationViews({ kind, showsAll }) {
+export function violationViews({ kind, showsAll, node }) {
   return recorded.keys.flatMap((key) => key.violations.flatMap((violation) => {
     const operation = key.byIndex.get(violation.operation);
     const isListed = operation && (!kind || violation.kind === kind);
-    return isListed ? [{ key, operation, violation, kind, showsAll }] : [];
+    return isListed ? [{ key, operation, violation, kind, showsAll, node }] : [];
   }));
 }
 

@@ -91,7 +91,7 @@ fn it_names_the_setting_its_value_its_price_and_the_command() {
             screen
         ),
         [
-            "cause      A setting: Redis documents that a failover can lose writes.",
+            "cause      Probably a setting: Redis documents that a failover can lose writes.",
             "fix        `min-replicas-to-write` is `0`; `1` bounds \
              the loss but does not prevent it. The bound is `min-replicas-max-lag`, unless the old \
              primary still reaches a replica. The price: a primary without a replica refuses writes.",
@@ -114,7 +114,7 @@ fn a_bundle_has_the_remedy_and_its_source_but_no_replay() {
     let screen = Screen { columns: 1000, ..Screen::PLAIN };
     let text = terminal::for_bundle(&diagnosed(&sentinel_with(["0", "0"])), screen);
     assert!(
-        text.contains("\ncause      A setting: Redis documents that a failover can lose"),
+        text.contains("\ncause      Probably a setting: Redis documents that a failover can lose"),
         "{text}"
     );
     assert!(text.contains("\nsource     ") && !text.contains("splitbrain run"), "{text}");

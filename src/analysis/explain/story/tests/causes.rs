@@ -185,7 +185,7 @@ fn without_a_fault_on_its_values_the_story_says_so() {
     assert_eq!(scene().has("kill", &["n2"], 200..250).diverges().faults(), [0; 0]);
     // A fault that never healed has no record.
     let mut interrupted = scene().isolates("n3", 20..70).diverges();
-    interrupted.0.history.nemesis.push(synthetic::mark("fault", Time(90 * TENTH)));
+    interrupted.0.cluster.unhealed.push(synthetic::unhealed_fault(90 * TENTH));
     assert!(!interrupted.kinds().contains(&EventKind::NoFault));
 }
 
