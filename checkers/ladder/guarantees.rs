@@ -349,7 +349,7 @@ impl<'f> Builder<'f> {
             }
             for &version in self.frame.reads(transaction) {
                 let writer = self.frame.version(version).writer;
-                if writer != NONE {
+                if writer != NONE && self.has_past(writer) {
                     let other = self.frame.session_of(writer);
                     let last = read_of.entry(other).or_insert_with(|| {
                         sessions.push(other);
@@ -359,6 +359,12 @@ impl<'f> Builder<'f> {
                 }
             }
         }
+    }
+
+    /// Whether its session did anything before this write. A restricted frame has thousands of sessions that did not.
+    fn has_past(&self, writer: u32) -> bool {
+        let first = self.frame.session(self.frame.session_of(writer)).start;
+        writer > first || !self.frame.reads(writer).is_empty()
     }
 
     /// The node of what a session had written, or read, of a key before it wrote.

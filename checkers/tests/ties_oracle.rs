@@ -1,6 +1,7 @@
 //! Histories of a coarse clock, as rows, events and completions, against a search of all linearizations that keep the
 //! order of each process.
 
+use std::cell::Cell;
 use std::collections::VecDeque;
 
 use rand::seq::SliceRandom;
@@ -248,4 +249,46 @@ fn a_long_correct_history_of_a_coarse_clock_is_valid() {
         let history = Layout::Rows.read(Object::Register, &calls, random);
         assert_eq!(check("register", &history), Validity::Valid, "a tick of {tick}");
     }
+}
+
+/// The operations that a check of the history visits, per operation, and its result.
+fn effort(history: &History) -> (usize, Validity) {
+    let (register, visited) = (registry::find("register").unwrap(), Cell::new(0));
+    let finding = register.in_process_order(history, &Options::default(), &|part| {
+        visited.set(visited.get() + part.operations.len());
+        // With a process for each operation, the checker finds no ties of its own.
+        let mut part = part.clone();
+        part.operations.iter_mut().for_each(|it| it.process = it.index);
+        register.run(&part, &Options::default())
+    });
+    (visited.get() / history.operations.len(), finding.validity)
+}
+
+#[test]
+fn the_search_for_an_order_is_linear_in_the_length_of_the_history() {
+    let [short, long] = [300, 3_000].map(|each| {
+        let random = &mut ChaCha8Rng::seed_from_u64(1);
+        let mut calls = generate(Object::Register, (8, each), false, random);
+        round(&mut calls, 50);
+        let (effort, validity) = effort(&Layout::Rows.read(Object::Register, &calls, random));
+        assert_eq!(validity, Validity::Valid);
+        effort
+    });
+    assert!(short > 2 && long < 3 * short, "{short} and {long} visits of each operation");
+}
+
+#[test]
+fn a_long_history_is_invalid_if_one_tie_has_no_valid_order() {
+    let random = &mut ChaCha8Rng::seed_from_u64(2);
+    let mut calls = generate(Object::Register, (8, 300), false, random);
+    round(&mut calls, 50);
+    // Each of two processes misses the other's write.
+    for (process, own, other) in [(8, 2, 3), (9, 3, 2)] {
+        let update = Some(1);
+        let write = Call { process, key: own, update, value: json!(1), start: 300, end: Some(301) };
+        let (start, end) = (301, Some(302));
+        let read = Call { process, key: other, update: None, value: Json::Null, start, end };
+        calls.extend([write, read]);
+    }
+    assert!(check("register", &Layout::Rows.read(Object::Register, &calls, random)).is_invalid());
 }

@@ -10,7 +10,7 @@ use crate::finding::{Finding, Relation, Validity, Witness};
 use crate::history::{Operation, Time};
 use crate::limits::Spent;
 use crate::summary::violations_in;
-use crate::words::{NOT_MINIMAL, few};
+use crate::words::{NOT_MINIMAL, count, few};
 
 /// The longest text before a colon that is taken for the name of an anomaly.
 const NAME_MAX: usize = 32;
@@ -91,11 +91,12 @@ fn of_every_order(ties: &Ties<'_>, witnesses: &[&Witness], clock: Clock) -> Witn
 }
 
 /// The search ended without a decision. `first` is the finding of the recorded order.
-pub(super) fn undecided(ties: &Ties<'_>, first: Finding, spent: Spent, clock: Clock) -> Finding {
+pub(super) fn undecided(ties: &Ties<'_>, first: Finding, spent: Spent) -> Finding {
     let reason = format!(
-        "the verdict depends on the order of events with equal times, at {}, and {spent} before a \
-         valid order was found; record the history with a finer clock",
-        instants(ties.contested(), clock)
+        "the verdict depends on the order of events in {}, and {spent} before a valid order was found; \
+         record the history with a finer clock, or pass `--ignore-field` with the field of the process, \
+         which gives up the order of each process within a tick",
+        count(ties.contested().count(), "clock tick")
     );
     let (summary, validity) = (reason.clone(), Validity::Unknown { reason });
     Finding { validity, summary, violations: 0, keys: Vec::new(), ..first }

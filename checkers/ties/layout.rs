@@ -10,12 +10,13 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::history::{History, Operation, Time};
 
 /// A process completes an operation and invokes its next at the same time.
+#[derive(Clone, Copy)]
 pub(super) struct Transition {
     pub time: Time,
     pub process: u64,
     /// The positions of the two operations in the history.
-    ended: usize,
-    begun: usize,
+    pub ended: usize,
+    pub begun: usize,
     /// The position of its tie.
     pub tie: usize,
 }
@@ -40,6 +41,11 @@ impl<'h> Ties<'h> {
             return None;
         }
         transitions.sort_by_key(|transition| transition.time);
+        Some(Ties::new(history, transitions))
+    }
+
+    /// `transitions` are sorted by time. Their order within each tie counts as the recorded one.
+    pub(super) fn new(history: &'h History, mut transitions: Vec<Transition>) -> Ties<'h> {
         let (mut ranges, mut is_contested) = (Vec::<Range<usize>>::new(), Vec::new());
         for tie in transitions.chunk_by_mut(|one, next| one.time == next.time) {
             let start = ranges.last().map_or(0, |range| range.end);
@@ -47,7 +53,7 @@ impl<'h> Ties<'h> {
             ranges.push(start..start + tie.len());
             is_contested.push(tie.iter().any(|it| it.process != tie[0].process));
         }
-        Some(Ties { history, transitions, ranges, is_contested })
+        Ties { history, transitions, ranges, is_contested }
     }
 
     /// The times of the ties that have several orders.

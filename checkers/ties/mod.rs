@@ -8,6 +8,7 @@
 //! That search uses the checker as its theory solver, as lazy SMT does (Barrett and others, "Satisfiability modulo
 //! theories", 2009). Each counterexample rules out a part of an order, and the next order avoids all those parts.
 //! It relies on one property of a model: a violation remains one if more operations precede each other.
+//! Each attempt checks the whole history, so a long one is first ordered in short windows.
 //!
 //! [`Checker::run`](crate::checker::Checker::run) and the [ladder](crate::ladder) do this. The functions of a single
 //! checker's module do not.
@@ -15,6 +16,7 @@
 mod explain;
 mod layout;
 mod orders;
+mod windows;
 
 use std::borrow::Cow;
 
@@ -55,17 +57,24 @@ pub(crate) fn decide(
     if unordered.validity.is_invalid() {
         return unordered;
     }
-    let budget = Budget::new(options.limits).apart(STEPS);
-    let search = Search { ties: &ties, check, budget, operations: history.operations.len() as u64 };
-    match search.run(first.clone()) {
-        Ok(Decision::Possible(finding)) => finding,
+    let budget = Budget::new(options.limits);
+    let (ties, first) = match windows::presort(&ties, check, &budget) {
+        Some(sorted) => {
+            let first = check(&sorted.in_recorded_order());
+            (sorted, first)
+        }
+        None => (ties, first),
+    };
+    match Search::new(&ties, check, budget.apart(STEPS)).run(first.clone()) {
+        Ok(Decision::Possible(finding, _)) => finding,
         Ok(Decision::Impossible(proofs)) => explain::violation(&ties, proofs, options.clock),
-        Err(spent) => explain::undecided(&ties, first, spent, options.clock),
+        Err(spent) => explain::undecided(&ties, first, spent),
     }
 }
 
 enum Decision {
-    Possible(Finding),
+    /// With the order that gives it.
+    Possible(Finding, Vec<usize>),
     /// Every order has the violation of one of these.
     Impossible(Vec<Finding>),
 }
@@ -77,7 +86,11 @@ struct Search<'s> {
     operations: u64,
 }
 
-impl Search<'_> {
+impl<'s> Search<'s> {
+    fn new(ties: &'s Ties<'s>, check: &'s dyn Fn(&History) -> Finding, budget: Budget<'s>) -> Self {
+        Search { ties, check, budget, operations: ties.history.operations.len() as u64 }
+    }
+
     /// `finding` is that of the recorded order.
     fn run(&self, mut finding: Finding) -> Result<Decision, Spent> {
         let mut orders = Orders::new(self.ties);
@@ -95,7 +108,7 @@ impl Search<'_> {
             }
             finding = self.check(orders.current())?;
         }
-        Ok(Decision::Possible(finding))
+        Ok(Decision::Possible(finding, orders.current().to_vec()))
     }
 
     /// A part of the order that has a violation by itself. A counterexample only suggests the part, because it may
@@ -190,12 +203,12 @@ mod tests {
     }
 
     #[test]
-    fn a_search_that_runs_out_of_time_names_the_ties() {
+    fn a_search_that_runs_out_of_time_says_how_to_check_without_the_ties() {
         let limits = Limits { is_over: Some(&|| true), ..Limits::default() };
         let options = Options { limits, ..Options::default() };
         let register = registry::find("register").unwrap();
         let finding = register.run(&notation::history(CROSSED), &options);
         let Validity::Unknown { reason } = finding.validity else { panic!("{finding:?}") };
-        assert!(reason.contains("at 5 ns") && reason.contains("time limit"), "{reason}");
+        assert!(reason.contains("--ignore-field") && reason.contains("time limit"), "{reason}");
     }
 }

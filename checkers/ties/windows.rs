@@ -1,0 +1,166 @@
+//! A first order for the ties of a long history, found in overlapping windows.
+//!
+//! A window lacks the state that precedes it, so its order is only a guess. The search on the whole history verifies
+//! that guess, and has few ties left to repair.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use rustc_hash::FxHashMap;
+
+use super::layout::{Ties, Transition};
+use super::{Decision, Search};
+use crate::finding::Finding;
+use crate::history::{History, Name, Operation, Value};
+use crate::limits::Budget;
+
+/// The transitions that two neighbouring windows share: at least so many, and so many times the usual tie.
+const OVERLAP: (usize, usize) = (32, 6);
+/// The length of a window, in overlaps.
+const LENGTH: usize = 4;
+/// A history of fewer windows is searched quickly as a whole.
+const FEWEST_WINDOWS: usize = 4;
+const STEPS_PER_WINDOW: u64 = 200_000;
+/// How often the operations of a counterexample are removed from a window that is invalid in every order.
+const MOST_REMOVALS: usize = 24;
+/// After so many windows in a row without an order, the model probably depends on the whole past, as a counter does.
+const MOST_FAILURES: usize = 8;
+
+type Check<'c> = &'c dyn Fn(&History) -> Finding;
+
+/// The ties in a better order. `None` if the history is short.
+pub(super) fn presort<'h>(
+    ties: &Ties<'h>,
+    check: Check<'_>,
+    budget: &Budget<'_>,
+) -> Option<Ties<'h>> {
+    let (history, total) = (ties.history, ties.transitions.len());
+    let overlap = OVERLAP.0.max(OVERLAP.1 * total.div_ceil(ties.ranges.len()));
+    if total < FEWEST_WINDOWS * LENGTH * overlap {
+        return None;
+    }
+    let writers = Writers::of(history);
+    let mut transitions = ties.transitions.clone();
+    let mut failures = 0;
+    for start in (0..total).step_by((LENGTH - 1) * overlap) {
+        let whole_tie =
+            |position: usize| &ties.ranges[ties.transitions[position.min(total - 1)].tie];
+        let range: Range<usize> = whole_tie(start).start..whole_tie(start + LENGTH * overlap).end;
+        let own = &mut transitions[range];
+        let window = Window::around(history, own, &writers);
+        failures = if window.sort(own, check, budget).is_some() { 0 } else { failures + 1 };
+        if failures == MOST_FAILURES || budget.is_over() {
+            break;
+        }
+    }
+    Some(Ties::new(history, transitions))
+}
+
+/// The positions of the operations that write each value of each key, in ascending order.
+struct Writers<'h>(FxHashMap<(Option<&'h Name>, &'h Value), Vec<usize>>);
+
+impl<'h> Writers<'h> {
+    fn of(history: &'h History) -> Writers<'h> {
+        let mut all: FxHashMap<_, Vec<usize>> = FxHashMap::default();
+        for (position, operation) in history.operations.iter().enumerate() {
+            if let Some(value) = operation.written() {
+                all.entry((operation.key.as_ref(), value)).or_default().push(position);
+            }
+        }
+        Writers(all)
+    }
+
+    /// The nearest writes before and after an operation of the value that it read.
+    fn seen_by(&self, operation: &'h Operation, position: usize) -> &[usize] {
+        let found = self.0.get(&(operation.key.as_ref(), &operation.output));
+        let all = found.filter(|_| operation.written().is_none()).map_or(&[][..], Vec::as_slice);
+        let next = all.partition_point(|it| *it < position);
+        &all[next.saturating_sub(1)..all.len().min(next + 1)]
+    }
+}
+
+/// The operations around some ties.
+struct Window<'h> {
+    whole: &'h History,
+    /// In the whole history, in ascending order.
+    positions: Vec<usize>,
+}
+
+impl<'h> Window<'h> {
+    fn around(whole: &'h History, transitions: &[Transition], writers: &Writers<'h>) -> Window<'h> {
+        let begun = transitions.iter().map(|it| it.begun);
+        let (first, last) = (begun.clone().min().unwrap_or(0), begun.max().unwrap_or(0));
+        let own = Vec::from_iter((first..=last).chain(transitions.iter().map(|it| it.ended)));
+        let seen = own.iter().flat_map(|it| writers.seen_by(&whole.operations[*it], *it));
+        let positions = BTreeSet::from_iter(own.iter().chain(seen).copied());
+        Window { whole, positions: Vec::from_iter(positions) }
+    }
+
+    fn history(&self) -> History {
+        let operations = self.positions.iter().map(|it| self.whole.operations[*it].clone());
+        History { operations: operations.collect(), nemesis: Vec::new(), end: self.whole.end }
+    }
+
+    /// Puts the transitions into an order in which the window is not invalid. `None` if it finds none.
+    fn sort(
+        mut self,
+        transitions: &mut [Transition],
+        check: Check<'_>,
+        budget: &Budget<'_>,
+    ) -> Option<()> {
+        let history = self.history();
+        if !check(&self.ties(&history, transitions).0.in_recorded_order()).validity.is_invalid() {
+            return Some(());
+        }
+        let history = self.without_unexplained(history, check)?;
+        let (ties, slots) = self.ties(&history, transitions);
+        let first = check(&ties.in_recorded_order());
+        let search = Search::new(&ties, check, budget.apart(STEPS_PER_WINDOW));
+        let Ok(Decision::Possible(_, order)) = search.run(first) else { return None };
+        let sorted = Vec::from_iter(order.iter().map(|it| transitions[slots[*it]]));
+        for (slot, transition) in slots.iter().zip(sorted) {
+            transitions[*slot] = transition;
+        }
+        transitions.chunk_by_mut(|one, next| one.tie == next.tie).for_each(restore_process_order);
+        Some(())
+    }
+
+    /// Removes the operations that only the rest of the history explains.
+    fn without_unexplained(&mut self, mut history: History, check: Check<'_>) -> Option<History> {
+        for _ in 0..MOST_REMOVALS {
+            let finding = check(&history);
+            let Some(witness) = finding.validity.witness() else { return Some(history) };
+            let is_listed = |position: usize| {
+                witness
+                    .operations
+                    .iter()
+                    .any(|it| it.index == self.whole.operations[position].index)
+            };
+            self.positions = self.positions.iter().copied().filter(|it| !is_listed(*it)).collect();
+            history = self.history();
+        }
+        None
+    }
+
+    /// The ties of the transitions whose operations it has, and the position of each of those in `transitions`.
+    fn ties<'w>(&self, history: &'w History, transitions: &[Transition]) -> (Ties<'w>, Vec<usize>) {
+        let local = |(slot, it): (usize, &Transition)| {
+            let [ended, begun] =
+                [it.ended, it.begun].map(|it| self.positions.binary_search(&it).ok());
+            Some((Transition { ended: ended?, begun: begun?, ..*it }, slot))
+        };
+        let (own, slots) = transitions.iter().enumerate().filter_map(local).unzip();
+        (Ties::new(history, own), slots)
+    }
+}
+
+/// A transition that the window lacked has kept its place, while others of its process may have passed it.
+fn restore_process_order(tie: &mut [Transition]) {
+    let mut slots = Vec::from_iter(0..tie.len());
+    slots.sort_by_key(|it| tie[*it].process);
+    let mut sorted = tie.to_vec();
+    sorted.sort_by_key(|it| (it.process, it.begun));
+    for (slot, transition) in slots.into_iter().zip(sorted) {
+        tie[slot] = transition;
+    }
+}
