@@ -166,7 +166,7 @@ fn steps_of(
         .find(|it| it.1.is_none())
         .map(|it| it.0);
     let [call, end] = [call, end].map(|time| chunk.rank_time(scalar(&time.unwrap_or_default())));
-    let span = Span::read(&call, &end)?;
+    let span = Span::read(&call, &end, ["Call", "Return"])?;
     chunk.has_times_of_day |= span.call.is_time_of_day(&call);
     let mut annotations = Vec::new();
     let (mut input, mut output) = (input.ok_or("`Input` is missing")?, output.unwrap_or_default());

@@ -1,5 +1,6 @@
 //! Events as the parsers leave them: what was said, and nothing made up for what was not.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -9,7 +10,7 @@ use super::names::{NameId, Names};
 use super::text_times::Ranks;
 use super::timestamp::Timestamp;
 use super::{Mapping, Problem, ProblemKind};
-use crate::history::{Event, Function, Kind, Operation, Process, Time, Value};
+use crate::history::{Event, Function, Kind, Name, Operation, Process, Time, Value};
 use crate::packed::Encoder;
 use crate::settled::FINAL;
 
@@ -84,6 +85,8 @@ pub struct Chunk {
     /// Whole operations that are not yet among the entries.
     pub(super) intervals: Vec<Interval>,
     pub(super) names: Names,
+    /// The numbers of the clients that rows name.
+    pub(super) client_names: BTreeMap<u64, Name>,
     /// Lines are counted within the chunk.
     pub(super) problems: Vec<Problem>,
     /// How many lines end in this chunk.

@@ -276,6 +276,14 @@ impl Draft {
                     abbreviate::name(list)
                 ));
             }
+            let time = self.unknown.iter().find(|(it, _)| rows::is_time(it, &chunk.mapping));
+            if let Some((end, _)) = time.filter(|_| *name == "type") {
+                return Err(format!(
+                    "the row has `{}`, but its `start` is empty or missing; add it, or pass --map-field \
+                     NAME=start",
+                    abbreviate::name(end)
+                ));
+            }
             let mut message = format!("`{name}` is missing; pass --map-field NAME={name}");
             if let Some((mark, _)) = self.unknown.last().filter(|_| is_bare && !self.has_process())
             {

@@ -30,15 +30,18 @@ pub(super) struct Span {
 }
 
 impl Span {
-    pub fn read(call: &Value, end: &Value) -> Result<Span, String> {
-        let start = Timestamp::read("Call", call)?.ok_or("`Call` is missing or negative")?;
+    /// `names` are those of the two fields in the file.
+    pub fn read(call: &Value, end: &Value, names: [&str; 2]) -> Result<Span, String> {
+        let [call_name, end_name] = names;
+        let start = Timestamp::read(call_name, call)?;
+        let start = start.ok_or_else(|| format!("`{call_name}` is missing or negative"))?;
         // Porcupine cannot express a missing return, so its users write an impossible time.
         let is_possible = |it: &Timestamp| {
             (*it != Timestamp::default() || *it == start) && it.whole < i64::MAX as u64
         };
-        match Timestamp::read("Return", end)?.filter(is_possible) {
+        match Timestamp::read(end_name, end)?.filter(is_possible) {
             Some(time) if time < start => {
-                Err(format!("`Return` ({end}) is before `Call` ({call})"))
+                Err(format!("`{end_name}` ({end}) is before `{call_name}` ({call})"))
             }
             end => Ok(Span { call: start, end }),
         }
@@ -150,7 +153,8 @@ mod tests {
 
     #[test]
     fn a_return_at_zero_is_missing_only_if_the_call_was_later() {
-        let has_end = |call| Span::read(&Value::Int(call), &Value::Int(0)).unwrap().end.is_some();
+        let has_end =
+            |call| Span::read(&Value::Int(call), &Value::Int(0), ["", ""]).unwrap().end.is_some();
         assert_eq!([0, 1].map(has_end), [true, false]);
     }
 }

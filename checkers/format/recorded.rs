@@ -13,6 +13,7 @@ use super::{
     envelope, jepsen, jepsen_log, json_array, jsonl, late_effects, plume, records, row_times,
     table, text,
 };
+use crate::abbreviate;
 use crate::clock::Clock;
 use crate::history::Process;
 use crate::words::{count, few};
@@ -347,6 +348,13 @@ fn join(form: &Form, mut chunk: Chunk, files: usize, head: &[u8]) -> Result<Pars
         chunk.problem(1, ProblemKind::Inconsistent, message.to_owned());
     }
     let mut notes = Vec::from_iter(skipped_note(chunk.passed_over).into_iter().chain(unit));
+    let clients = chunk.client_names.iter().filter(|_| files == 1);
+    let clients = Vec::from_iter(
+        clients.map(|(number, name)| format!("{} is {number}", abbreviate::name(name))),
+    );
+    notes.extend(
+        (!clients.is_empty()).then(|| format!("processes are numbered: {}", few(&clients, "and"))),
+    );
     match basis {
         Basis::File => {}
         Basis::Index => notes.push("events were reordered by `index`".into()),

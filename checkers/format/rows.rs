@@ -58,6 +58,9 @@ impl Row {
         let mapping = chunk.mapping.clone();
         let f = self.completion.f.clone();
         let f = mapping.function(f.as_str());
+        let [call_name, end_name] = [&CALL[..], &RETURN]
+            .map(|names| self.find(names, f, &mapping).map(|it| self.unknown[it].0.clone()));
+        let names = [call_name.as_deref().unwrap_or("start"), end_name.as_deref().unwrap_or("end")];
         let [call, end] = [&CALL[..], &RETURN].map(|names| self.take(names, f, &mapping));
         let [call, end] = [call, end].map(|time| time.map(|it| chunk.rank_time(it)));
         let duration = self.take_duration(&mapping);
@@ -70,7 +73,11 @@ impl Row {
         let span = match (&call, &end, &duration) {
             (Some(call), None, Some(duration)) => Span::lasting(Anchor::Call, call, duration)?,
             (None, Some(end), Some(duration)) => Span::lasting(Anchor::Return, end, duration)?,
-            _ => Span::read(&call.clone().unwrap_or_default(), &end.clone().unwrap_or_default())?,
+            _ => Span::read(
+                &call.clone().unwrap_or_default(),
+                &end.clone().unwrap_or_default(),
+                names,
+            )?,
         };
         chunk.has_times_of_day |= call.or(end).is_some_and(|it| span.call.is_time_of_day(&it));
         if self.completion.process == Some(Process::Nemesis) {
@@ -104,6 +111,11 @@ impl Row {
             Some(Process::Client(number)) => Some(number),
             _ => completion.named.map(named_client),
         };
+        if let Some((number, name)) =
+            client.zip(completion.named).filter(|it| it.0 == named_client(it.1))
+        {
+            chunk.client_names.entry(number).or_insert_with(|| chunk.names.get(name).clone());
+        }
         chunk.intervals.push(Interval { client, span, invocation, completion });
         Ok(())
     }

@@ -16,7 +16,7 @@ use super::records::{FIELDS_MAX, Record, head, records, role};
 use super::request::OPERATION;
 use super::row_times::Columns;
 use super::timestamp::Timestamp;
-use super::{EventType, Mapping, Status, envelope, read_with};
+use super::{EventType, Mapping, Status, envelope, read_with, rows};
 use crate::history::Kind;
 use crate::registry;
 
@@ -144,7 +144,8 @@ impl Sample {
                 return all.into_iter().flatten().collect();
             }
             let is_type = |name: &&String| role(name, &self.mapping) == Some(Field::Type);
-            types = self.names.iter().filter(is_type).chain(self.unknown()).collect();
+            let others = self.unknown().filter(|it| !rows::is_time(it, &self.mapping));
+            types = self.names.iter().filter(is_type).chain(others).collect();
         }
         let events = types.into_iter().flat_map(|name| self.as_events(name));
         std::iter::once(self.mapping.clone()).chain(events).chain(with_duration).collect()
