@@ -32,6 +32,9 @@ impl Planner {
             Control::WithoutFault(phase) => remove_faults(&mut plan, |it| it == phase.position),
             Control::BuiltInClient => {
                 plan.workload.change_each(|it| it.shell = None);
+                if !plan.target.is_attached() {
+                    plan.workload.change_each(raise_contention);
+                }
                 let fresh = self.plan_generated(&request_of(&plan), &plan.workload);
                 let mut fresh = fresh.map_err(first_error)?;
                 // The nodes of an existing cluster have been surveyed, and confirmed.
@@ -152,6 +155,16 @@ impl Planner {
             Unvaried::Invalid(mistakes) => first_error(mistakes),
             Unvaried::OtherFaults(_) => "it would change the nodes or the faults".into(),
         })
+    }
+}
+
+/// The built-in client spaces its requests evenly, and so misses races in the store that the jitter of the user's
+/// client reveals. A limit may depend on the rate, so its workload keeps that.
+fn raise_contention(workload: &mut WorkloadSpec) {
+    /// In operations per second of each client.
+    const RATE: f64 = 100.0;
+    if expect::limits(&workload.expect).next().is_none() && workload.data.value_size.is_none() {
+        workload.rate = workload.rate.map(|it| it.max(RATE));
     }
 }
 

@@ -91,9 +91,10 @@ pub(super) fn decide(evidence: &Evidence<'_>) -> Decision {
         }
         _ => {}
     }
-    // A setting under which the built-in client passes is not to blame.
+    // A setting under which the built-in client passes is not to blame. The store may still mishandle a request
+    // that only the user's client sends.
     if let Effect::Prevents { passes } = results.built_in_client {
-        return certain(Party::Client, Ground::BuiltInClientPasses(passes));
+        return probable(Party::Client, Ground::BuiltInClientPasses(passes));
     }
     if let Some((_, Effect::Prevents { passes })) = results.narrowed {
         return certain(Party::Setting, Ground::DefaultsPass(passes));

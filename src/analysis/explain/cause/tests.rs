@@ -117,7 +117,7 @@ fn the_users_client_is_open_until_the_built_in_one_has_been_tried() {
     assert_eq!(cause.party, Party::Undetermined);
     assert!(cause.next.as_ref().unwrap().starts_with("splitbrain explain "), "{cause:?}");
     let cause = of_run(&explained(run(), &[], |it| *it == Control::BuiltInClient)).unwrap();
-    assert_eq!((cause.party, cause.certain, &cause.next), (Party::Client, true, &None));
+    assert_eq!((cause.party, cause.certain, &cause.next), (Party::Client, false, &None));
     assert!(cause.text.contains("passes 3 of 3 times with the built-in client"), "{cause:?}");
     assert_eq!(party(&explained(run(), &[], |_| false)), Party::Store);
 }
