@@ -25,8 +25,8 @@ use tokio::sync::watch;
 use super::console::Console;
 use crate as run;
 
-/// Bytes of disk space that are held back for the ending and the reports.
-const RESERVE: usize = 1 << 20;
+/// Bytes of disk space that are held back for the ending and the reports, unless that is over a quarter of what is free.
+const RESERVE: u64 = 1 << 20;
 
 /// Records a run in its directory. Valid if there is something to judge: the whole run, or the part
 /// before an interrupt or a crash. A harness error goes to `run.json` and to standard error.
@@ -101,8 +101,9 @@ async fn play(
     };
     folder.write_record(&record)?;
     // The file has no name, so it cannot be left behind. A run also works without it.
+    let bytes = RESERVE.min(splitbrain_store::free_space(folder.path()) / 4) as usize;
     let reserve = tempfile::tempfile_in(folder.path())
-        .and_then(|mut file| file.write_all(&vec![0; RESERVE]).map(|()| file));
+        .and_then(|mut file| file.write_all(&vec![0; bytes]).map(|()| file));
     let stop = [false; 2].map(watch::Sender::new);
     let stopped = run::Signals { interrupt: stop[0].subscribe(), terminate: stop[1].subscribe() };
     let signals = [signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?];

@@ -4,6 +4,7 @@
 //! faults, because only an old key can show a very stale read. The keys of emulated types stay too.
 //! Any key retires when its object has grown to the size limit of its type, if the run has one.
 
+use std::collections::HashSet;
 use std::fmt;
 
 use rand::{Rng, RngCore};
@@ -313,6 +314,13 @@ impl Keys {
         if let Some(key) = self.active.iter_mut().find(|key| key.name == *name) {
             key.observed = Some(value.clone());
         }
+    }
+
+    /// Every key so far, but only the first `unwritten` of those that have had no update.
+    pub fn written(&self, unwritten: usize) -> Vec<Name> {
+        let without_update = self.active.iter().filter(|it| it.updates == 0).map(|it| &it.name);
+        let omitted: HashSet<&Name> = without_update.skip(unwritten).collect();
+        self.names.iter().filter(|it| !omitted.contains(it)).cloned().collect()
     }
 
     /// Every key so far.

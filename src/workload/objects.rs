@@ -287,6 +287,13 @@ impl Objects {
         self.lock().all().to_vec()
     }
 
+    /// The keys of the final reads. An unwritten key cannot have lost anything, so a sample of those suffices to show
+    /// a value that nobody wrote.
+    pub fn keys_to_settle(&self) -> Vec<Name> {
+        const UNWRITTEN: usize = 100;
+        self.lock().written(UNWRITTEN)
+    }
+
     /// From now on, remembers the keys for which it generates writes.
     pub fn track_writes(&self) {
         self.tracked.get_or_init(Mutex::default);

@@ -2,7 +2,8 @@
 
 use std::collections::VecDeque;
 use std::fs::File;
-use std::io::{self, Read, Seek, SeekFrom};
+use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::process::{Output, Stdio};
 
@@ -22,6 +23,24 @@ pub fn log_tail(log: &Path) -> String {
         file.take(LOG_TAIL).read_to_end(&mut tail)
     });
     String::from_utf8_lossy(&tail).into_owned()
+}
+
+/// Removes the middle of a log that has grown beyond 4 MiB. `log` and all its writers must append. What they write
+/// meanwhile may be lost too.
+///
+/// # Errors
+/// If the log cannot be read or written.
+pub fn trim_log(mut log: &File) -> io::Result<()> {
+    let (length, kept) = (log.metadata()?.len(), KEPT as u64);
+    if length <= 4 * kept {
+        return Ok(());
+    }
+    let mut tail = b"\n[output omitted]\n".to_vec();
+    let start = tail.len();
+    tail.resize(start + KEPT, 0);
+    log.read_exact_at(&mut tail[start..], length - kept)?;
+    log.set_len(kept)?;
+    log.write_all(&tail)
 }
 
 /// Like [`Command::output`], but keeps only the first and the last MiB of each stream. The program is
@@ -80,5 +99,21 @@ mod tests {
         let tail = log_tail(log.path());
         assert!(tail.len() as u64 == LOG_TAIL && tail.ends_with(".end"));
         assert_eq!(log_tail(&log.path().join("missing")), "");
+    }
+
+    #[test]
+    fn a_flooded_log_keeps_its_start_and_its_end() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("log");
+        let mut log = File::options().create(true).read(true).append(true).open(&path).unwrap();
+        log.write_all(b"first").unwrap();
+        for _ in 0..3 {
+            log.write_all(&vec![b'x'; 5 * KEPT]).unwrap();
+            log.write_all(b"last").unwrap();
+            trim_log(&log).unwrap();
+        }
+        let text = std::fs::read_to_string(&path).unwrap();
+        assert!(text.starts_with("first") && text.ends_with("last") && text.len() < 3 * KEPT);
+        assert_eq!(text.matches("omitted").count(), 1);
     }
 }

@@ -360,7 +360,7 @@ impl Shared {
     /// Reads answers until something is wrong, and returns what. The program ends then.
     async fn listen(&self, mut child: Child, output: ChildStdout, patience: Duration) -> String {
         let (mut output, mut line) = (BufReader::new(output), Vec::new());
-        let mut tick = tokio::time::interval(Duration::from_secs(1));
+        let mut tick = tokio::time::interval(Duration::from_millis(250));
         loop {
             // A tick leaves the start of a line in `line`.
             let mut rest = (&mut output).take((LONGEST_LINE - line.len()) as u64);
@@ -377,6 +377,8 @@ impl Shared {
                     Err(error) => return format!("cannot read the driver's output: {error}"),
                 },
                 _ = tick.tick() => {
+                    // The log only explains a run, so an error must not end it.
+                    let _ = self.log_file.as_ref().map(crate::bounded::trim_log);
                     // A client responds when its call ends, which may be never.
                     let is_ready = *self.state.borrow() == State::Ready;
                     if self.is_client && (is_ready || self.supervisor.is_enabled()) {
@@ -472,7 +474,11 @@ fn open_log(path: &Path, appends: bool) -> io::Result<File> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;
     }
-    File::options().create(true).write(true).append(appends).truncate(!appends).open(path)
+    let log = File::options().create(true).read(true).append(true).open(path)?;
+    if !appends {
+        log.set_len(0)?;
+    }
+    Ok(log)
 }
 
 fn stack_file(log: &Path) -> Option<PathBuf> {

@@ -12,6 +12,7 @@ use splitbrain_spec::{Partition, PhaseSpec};
 use splitbrain_support::document::{Entry, Kind, Node};
 use splitbrain_support::duration;
 
+use super::repeat::MOST_PHASES;
 use super::{Draft, fault_flag, phases};
 use crate::rules;
 use crate::yaml::fields::{Reader, Schema};
@@ -63,9 +64,17 @@ pub fn read(
     // Each schedule of a workload is drawn by itself.
     let number = draft.workload.phases.len() as u64;
     let mut random = ChaCha8Rng::seed_from_u64(draft.seed.wrapping_add(number));
-    Some(draw(&choices, &each, &rest, total, &mut random))
+    let phases = draw(&choices, &each, &rest, total, &mut random);
+    if phases.len() > MOST_PHASES {
+        let message = format!("the `random` phase has more than {MOST_PHASES} faults and rests");
+        let accepted = "use a shorter `for`, and repeat the schedule with `--soak`";
+        reader.refuse(&kind.key_bytes, message, accepted);
+        return None;
+    }
+    Some(phases)
 }
 
+/// It ends early beyond [`MOST_PHASES`].
 fn draw(
     choices: &[Choices],
     each: &RangeInclusive<Duration>,
@@ -80,7 +89,7 @@ fn draw(
     };
     loop {
         let (pause, lasts) = (length(rest, random), length(each, random));
-        if pause + lasts + *rest.start() > left {
+        if pause + lasts + *rest.start() > left || phases.len() > MOST_PHASES {
             phases.push(PhaseSpec::healthy(left));
             return phases;
         }

@@ -11,6 +11,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 
+use splitbrain_checkers::abbreviate;
 use splitbrain_checkers::format::{write_content, write_place};
 use splitbrain_checkers::history::{Event, Function, Kind, Name, Outcome, Process, Time, Value};
 use splitbrain_store::processes::Responses;
@@ -19,6 +20,9 @@ use splitbrain_support::secrets::Secrets;
 
 use super::feed::{self, Feed};
 use super::masking::mask_error;
+
+/// In bytes. Of a longer error, such as a whole web page, only the ends are stored.
+const LONGEST_ERROR: usize = 4096;
 use super::request_log::{RequestLog, Sent};
 
 /// The open history of a run; shared by all threads.
@@ -114,7 +118,10 @@ impl Recorder {
 
     /// A driver's error as it may be stored.
     pub(crate) fn mask_error(&self, error: &str) -> String {
-        self.secrets.get().map_or_else(|| error.into(), |secrets| mask_error(secrets, error))
+        let masked =
+            self.secrets.get().map_or_else(|| error.into(), |secrets| mask_error(secrets, error));
+        // Shortening comes second, because it could leave a part of a secret.
+        if masked.len() > LONGEST_ERROR { abbreviate::message(&masked).into() } else { masked }
     }
 
     /// The feed on which every recorded event is published.

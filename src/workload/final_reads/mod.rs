@@ -61,7 +61,7 @@ impl Settle<'_> {
     pub async fn read_keys(self) -> Result<(), HarnessFault> {
         let Settle { data_type, nodes, objects, limit, history, .. } = self;
         if data_type.copies.is_some() {
-            let keys = objects.keys();
+            let keys = objects.keys_to_settle();
             let expected = match self.patience {
                 Patience::None => Expected::default(),
                 patience => Expected::of(data_type, history.await?, patience),

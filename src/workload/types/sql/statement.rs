@@ -1,6 +1,7 @@
 //! One SQL statement with its place in the workload file.
 
 use std::ops::Range;
+use std::sync::Arc;
 
 use serde::Serialize;
 use splitbrain_targets::sql::Dialect;
@@ -39,7 +40,8 @@ impl SqlMistake {
 pub struct Statement {
     /// What is sent: the text with the protocol's placeholders.
     pub sql: String,
-    source: Text,
+    /// All statements of a string share it, because a pasted dump has thousands.
+    source: Arc<Text>,
     /// Not empty. Their bytes are those of `source`.
     tokens: Vec<Token>,
 }
@@ -53,6 +55,7 @@ impl Statement {
         let is =
             |token: &Token, text: &str| source.text[token.bytes.clone()].eq_ignore_ascii_case(text);
         let (mut statements, mut rest) = (Vec::new(), &tokens[..]);
+        let shared = Arc::new(source.clone());
         while !rest.is_empty() {
             let mut end = rest.iter().position(|token| is(token, ";")).unwrap_or(rest.len());
             let has = |word: &str| rest[..end].iter().any(|token| is(token, word));
@@ -65,7 +68,7 @@ impl Statement {
                 end += usize::from(rest.get(end).is_some_and(|token| is(token, "*/")));
             }
             if rest[..end].iter().any(|token| token.kind != Kind::ExecutableComment) {
-                statements.push(Statement::new(source, &rest[..end], dialect));
+                statements.push(Statement::new(&shared, &rest[..end], dialect));
             }
             rest = &rest[end.max(1)..];
         }
@@ -75,7 +78,7 @@ impl Statement {
         }
     }
 
-    fn new(source: &Text, tokens: &[Token], dialect: Dialect) -> Statement {
+    fn new(source: &Arc<Text>, tokens: &[Token], dialect: Dialect) -> Statement {
         let (mut sql, mut copied) = (String::new(), tokens[0].bytes.start);
         let parameters = tokens.iter().filter(|token| token.kind == Kind::Parameter);
         for (Token { bytes, .. }, number) in parameters.zip(1..) {
@@ -86,7 +89,7 @@ impl Statement {
             copied = bytes.end;
         }
         sql += &source.text[copied..tokens[tokens.len() - 1].bytes.end];
-        Statement { sql, source: source.clone(), tokens: tokens.to_vec() }
+        Statement { sql, source: Arc::clone(source), tokens: tokens.to_vec() }
     }
 
     /// The tokens of one kind: their text, and their position in the statement.
