@@ -82,7 +82,7 @@ impl Session {
             Open::new(&login, address, levels, times, connect_limit).await.map(Arc::new)
         };
         let time = TimeToConnect::new(connect_limit);
-        self.open.get(time, &address.to_string(), |_| true, connecting).await
+        self.open.get(time, &address.to_string(), |it| it.is_connected(), connecting).await
     }
 
     /// The open session with a statement that is not among those of registers. The node knows it from the second
@@ -125,6 +125,11 @@ impl Open {
             session,
             _way: way,
         })
+    }
+
+    /// The library waits up to 10 s between its attempts to reconnect, which would count as the server's outage.
+    fn is_connected(&self) -> bool {
+        self.session.get_cluster_state().get_nodes_info().iter().any(|it| it.is_connected())
     }
 
     /// Sends one statement once and waits for its answer.

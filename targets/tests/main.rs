@@ -14,6 +14,7 @@ mod mongodb;
 mod nats;
 mod olric;
 mod postgres;
+mod reconnects;
 mod redis;
 mod redis_sentinel;
 mod support;

@@ -18,6 +18,7 @@ use splitbrain_targets::tools;
 pub struct Running {
     pub cluster: Cluster,
     pub driver: Arc<dyn Driver>,
+    recipe: Json,
     servers: Vec<Child>,
     folder: tempfile::TempDir,
 }
@@ -31,12 +32,12 @@ pub async fn start(target: &str, changes: &[(&str, &str)]) -> Running {
     for (name, value) in changes {
         assert!(settings.insert(name.to_string(), value.to_string()).is_some(), "{name}");
     }
-    let name = recipe["driver"].as_str().expect("the driver's name");
-    let driver = splitbrain_targets::make_driver(name, &recipe[name], &settings).expect("a driver");
+    let driver = driver(&recipe, &settings);
     let count = fill(&text(&recipe["nodes"]), &settings).parse().expect("a number of nodes");
     let cluster = Cluster::new(nodes(count), settings);
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let mut running = Running { cluster, driver, servers: Vec::new(), folder };
+    let mut running =
+        Running { cluster, driver, recipe: recipe.clone(), servers: Vec::new(), folder };
     for index in 0..count {
         running.start_node(&recipe, index);
     }
@@ -49,6 +50,11 @@ pub async fn start(target: &str, changes: &[(&str, &str)]) -> Running {
     }
     running.wait_until_ready(&recipe).await;
     running
+}
+
+fn driver(recipe: &Json, settings: &BTreeMap<String, String>) -> Arc<dyn Driver> {
+    let name = recipe["driver"].as_str().expect("the driver's name");
+    splitbrain_targets::make_driver(name, &recipe[name], settings).expect("a driver")
 }
 
 /// Loopback addresses that no other test process uses, and none of the last clusters of this one.
@@ -241,6 +247,20 @@ impl Running {
         let server = &mut self.servers[index];
         server.kill().expect("the server runs");
         server.wait().expect("it is our child");
+    }
+
+    /// Starts all servers again, after each has been stopped.
+    pub fn restart(&mut self) {
+        self.servers.clear();
+        for index in 0..self.cluster.nodes.len() {
+            self.start_node(&self.recipe.clone(), index);
+        }
+    }
+
+    /// A client of the first node that shares no connection with the others.
+    pub async fn fresh_client(&self) -> Box<dyn Client> {
+        let driver = driver(&self.recipe, &self.cluster.settings);
+        driver.connect(&self.cluster, &self.cluster.nodes[0]).await.unwrap()
     }
 
     /// The position of the node that leads, as soon as one does.
