@@ -109,7 +109,7 @@ public final class Splitbrain {
     Method method;
     Object[] arguments;
     try {
-      method = method(request.name());
+      method = method(request);
       arguments = bind(request, method);
     } catch (IllegalArgumentException error) {
       return new Response("fail", null, error.getMessage());
@@ -134,12 +134,23 @@ public final class Splitbrain {
     return new Response("info", null, "raised " + type + (error.getMessage() == null ? "" : ": " + error.getMessage()));
   }
 
-  private Method method(String name) {
+  /** Of several overloads, one that takes the request's arguments. */
+  private Method method(Request request) {
+    String name = request.name();
+    Method misfit = null;
     for (Method method : client.getClass().getMethods()) {
       if (method.getName().replace("_", "").equalsIgnoreCase(name.replaceAll("[-_]", ""))) {
         method.setAccessible(true);
-        return method;
+        try {
+          bind(request, method);
+          return method;
+        } catch (IllegalArgumentException error) {
+          misfit = method;
+        }
       }
+    }
+    if (misfit != null) {
+      return misfit;
     }
     throw new IllegalArgumentException(client.getClass().getName() + " has no public method for `" + name
         + "`. Add it, or list the others in `operations`");

@@ -1,3 +1,6 @@
+// This constraint keeps the file out of your own package. The workload builds it by name.
+//go:build ignore
+
 // The client under test. To test your library, call it here as your application does, with its pool and retries.
 //
 // Each exported method of Client is an operation. Returning means success, and returning false a refusal.

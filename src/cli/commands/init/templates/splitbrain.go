@@ -1,3 +1,6 @@
+// This constraint keeps the file out of your own package. The workload builds it by name.
+//go:build ignore
+
 // Serves splitbrain's external driver protocol from the methods of a client. You need not edit this file.
 
 package main

@@ -20,7 +20,6 @@ const [REQUESTS, RESPONSES] = [3, 4];
 const CONNECT_WAIT = 10_000;
 // Processes that start together may collide in `connect`, for example over a table.
 const [CONNECT_ATTEMPTS, CONNECT_PAUSE] = [5, 300];
-const NEEDS_LOADER = ['ERR_UNKNOWN_FILE_EXTENSION', 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX'];
 const LOADER_ADVICE = 'To load TypeScript with tsx, install it and add `env: { NODE_OPTIONS: --import tsx }` to the workload';
 const NO_CONNECT = '. The file exports no `connect`, so the first argument is the server';
 
@@ -33,10 +32,9 @@ async function load(file) {
     // The exports of CommonJS are the default export.
     return { ...module.default, ...module };
   } catch (error) {
-    if (NEEDS_LOADER.includes(error?.code)) {
-      console.error(`${error.message}\n${LOADER_ADVICE}`);
-      process.exit(1);
-    }
+    // Node itself loads only a part of TypeScript, and has another error for each part that it lacks.
+    const hasLoader = /\btsx\b/.test(process.env.NODE_OPTIONS ?? '');
+    if (/\.[cm]?tsx?$/.test(file) && !hasLoader) process.on('exit', () => console.error(LOADER_ADVICE));
     // Node names no line for a missing import.
     const [, missing, importer] = /^Cannot find \w+ '(.*)' imported from (.*)/.exec(error?.message) ?? [];
     if (missing) {
@@ -44,8 +42,6 @@ async function load(file) {
       const name = missing.startsWith('/') ? missing.slice(missing.lastIndexOf('/')) : missing;
       const index = lines.findIndex(line => /\b(import|from)\b/.test(line) && line.includes(name));
       console.error(`${importer}:${index + 1}\n${lines[index] ?? ''}\n${error.message}`);
-      // Node itself resolves no import without its extension.
-      if (importer.endsWith('ts') && missing.startsWith('/')) console.error(LOADER_ADVICE);
       process.exit(1);
     }
     // Only an uncaught syntax error is printed with its line, which Node's own frames would push out of sight.
