@@ -196,7 +196,8 @@ mod tests {
     fn page_of(runs: [&RunData; 2], comparison: Comparison, digest: Digest) -> String {
         let summary = synthetic::summary(Kind::CP);
         let courses = [&summary.course; 2];
-        page::html(&[page::Compared { runs, courses, comparison, digest }]).unwrap()
+        page::html(&[page::Compared { runs, courses, comparison, digest }], "results".as_ref())
+            .unwrap()
     }
 
     #[test]

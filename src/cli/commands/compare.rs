@@ -79,7 +79,7 @@ fn compare_workloads(runs: [&Workloads; 2], results: &Path, json: bool) -> Resul
 /// The comparison is still printed if its page cannot be written.
 fn write_page(all: &[page::Compared<'_>], results: &Path) -> Option<PathBuf> {
     let path = results.join(PAGE);
-    let written = page::html(all).map_err(io::Error::other).and_then(|html| {
+    let written = page::html(all, results).map_err(io::Error::other).and_then(|html| {
         private::create_parents(results)?;
         write_atomically(results, PAGE, html.as_bytes())
     });

@@ -1,6 +1,8 @@
-//! The page of a comparison. It is one file without links to the runs, so that it can be sent.
+//! The page of a comparison. It needs no other file, so that it can be sent.
 
 use std::collections::BTreeMap;
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
 
 use askama::Template;
 use splitbrain_analysis::{Course, RunData};
@@ -35,6 +37,8 @@ struct Part<'a> {
 
 struct Run<'a> {
     name: &'a str,
+    /// The address of its page.
+    link: String,
     date: &'a str,
     faults: String,
     downtime: Option<String>,
@@ -51,9 +55,21 @@ pub struct Compared<'a> {
     pub digest: Digest,
 }
 
+/// The run's page, relative to the directory of this one.
+fn link(directory: &Path, data: &RunData) -> String {
+    let absolute = |path: &Path| std::path::absolute(path).unwrap_or_default();
+    let page =
+        Path::new(&data.scope.folder).join(data.own_directory()).join(splitbrain_store::REPORT);
+    let (from, to) = (absolute(directory), absolute(&page));
+    let shared = from.iter().zip(&to).take_while(|(one, other)| one == other).count();
+    let up: PathBuf = from.iter().skip(shared).map(|_| "..").collect();
+    text::url_path(up.join(to.iter().skip(shared).collect::<PathBuf>()).as_os_str().as_bytes())
+}
+
 impl<'a> Part<'a> {
     fn of(
         Compared { runs, courses, comparison, digest }: &'a Compared<'_>,
+        directory: &Path,
     ) -> askama::Result<Part<'a>> {
         let run = |position: usize| -> askama::Result<Run<'a>> {
             let data: &'a RunData = runs[position];
@@ -61,6 +77,7 @@ impl<'a> Part<'a> {
             let faults = faults.iter().map(|it| format!("{} for {}", it.name, it.length));
             Ok(Run {
                 name: &digest.names[position],
+                link: link(directory, data),
                 date: &data.scope.date,
                 faults: text::fit(&Vec::from_iter(faults).join("; "), FAULTS),
                 downtime,
@@ -81,8 +98,8 @@ impl<'a> Part<'a> {
     }
 }
 
-pub fn html(all: &[Compared<'_>]) -> askama::Result<String> {
+pub fn html(all: &[Compared<'_>], directory: &Path) -> askama::Result<String> {
     let title = all.first().map_or(String::new(), |it| it.digest.names.join(" compared with "));
-    let parts = all.iter().map(Part::of).collect::<askama::Result<Vec<_>>>()?;
+    let parts = all.iter().map(|it| Part::of(it, directory)).collect::<askama::Result<Vec<_>>>()?;
     Ok(direction::visible(&Page { title, parts }.render()?))
 }

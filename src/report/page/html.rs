@@ -187,6 +187,12 @@ pub(crate) fn page(data: &RunData, result: &TestResult) -> Result<String, HtmlEr
 }
 
 impl Page<'_> {
+    /// The check in the headline, if the workload expects it to fail.
+    fn known_failure(&self) -> Option<&str> {
+        let reason = self.data.outcome.reasons.first().filter(|it| it.status == Status::Fail)?;
+        self.data.plan.decisions.known_failure.contains(&reason.name).then_some(&reason.name)
+    }
+
     /// The anchor and the title of each section.
     fn links(&self) -> Vec<(&'static str, &'static str)> {
         let others = [

@@ -40,19 +40,22 @@ function showError(message) {
   errorTimer = setTimeout(() => (byId("error").hidden = true), 8000);
 }
 
-/** Posts an action. `source` is dimmed and ignores clicks until the action is done. */
+/** Posts an action. `source` is dimmed and ignores clicks until the action is done. Returns whether it succeeded. */
 async function act(source, action) {
-  if (source.classList.contains("busy")) return;
+  if (source.classList.contains("busy")) return false;
+  let hasSucceeded = false;
   source.classList.add("busy");
   byId("error").hidden = true;
   try {
     const response = await fetch("action", { method: "POST", body: JSON.stringify(action) });
+    hasSucceeded = response.ok;
     if (!response.ok) showError((await response.json()).error);
     await refresh();
   } catch {
     showError("No response from splitbrain up.");
   }
   source.classList.remove("busy");
+  return hasSucceeded;
 }
 
 const revert = (faults) => ({ action: "revert", ids: faults.map((fault) => fault.id) });
@@ -167,16 +170,17 @@ function openMenu(node, name, x, y) {
   const faults = state.status.faults;
   const others = names().filter((other) => other !== name);
   const on = (kind) => faults.filter((fault) => fault.fault === kind && fault.nodes.includes(name));
-  const partitions = faults.filter((fault) => others.some((other) => blocks(fault, name, other)));
+  // The isolation of another node also blocks a link of this one, but must stay.
+  const partitions = faults.filter(({ links }) => links.length > 0 && links.every((link) => link.includes(name)));
   const isIsolated = others.every((other) => isBlocked(name, other) && isBlocked(other, name));
   const inject = (action) => ({ action, node: name });
   const choices = [
     on("kill").length > 0 && ["Restart", revert(on("kill"))],
     on("pause").length > 0 && ["Resume", revert(on("pause"))],
-    ["up", "paused"].includes(stateOf(name)) && ["Kill", inject("kill")],
-    stateOf(name) === "up" && ["Pause", inject("pause")],
-    !isIsolated && ["Isolate", inject("isolate")],
     partitions.length > 0 && ["Reconnect", revert(partitions)],
+    !isIsolated && ["Isolate", inject("isolate")],
+    stateOf(name) === "up" && ["Pause", inject("pause")],
+    ["up", "paused"].includes(stateOf(name)) && ["Kill", inject("kill")],
   ];
   menu.replaceChildren(...choices.filter(Boolean).map(([label, action]) => {
     const button = html("button", {}, label);
@@ -191,7 +195,9 @@ function openMenu(node, name, x, y) {
   menu.style.transform = `translate(-${menu.style.left}, 44px)`;
   menu.style.top = `${100 * y}%`;
   menu.hidden = menu.children.length === 0;
-  menu.firstChild?.focus();
+  menu.onkeydown = (event) => event.key === "Escape" && node.focus();
+  // With the focus on an item, a second Enter would inject a fault.
+  menu.focus();
 }
 
 function buildFault(fault) {
@@ -288,7 +294,7 @@ function buildEntry(log, checked) {
   ];
   if (!violation) {
     const text = operation.error ? `${word}: ${operation.error}` : word;
-    return html("li", {}, html("div", { class: "entry" }, ...head, html("span", { class: `result ${tone}`, title: text }, text)));
+    return html("li", {}, html("div", { class: "entry" }, ...head, html("span", { class: `result ${tone}` }, text)));
   }
   const summary = html("summary", { class: "entry" }, ...head, html("span", { class: "badge" }, word), html("span", { class: "result" }));
   const details = html("details", {}, summary, buildProof(checked));
@@ -302,15 +308,14 @@ function buildClient(name) {
   const latest = html("output", {});
   const button = (label, action) => {
     const element = html("button", { [`data-${action}`]: name, "aria-label": `${label} at ${name}` }, label);
-    element.addEventListener("click", () => {
+    element.addEventListener("click", async () => {
       const request = { action, node: name, key: byId("key").value.trim() };
       const value = byId("value").value.trim();
       if (action === "write" && value !== "") {
         if (!/^\d{1,9}$/.test(value)) return showError(`invalid value \`${value}\`. Use a positive integer`);
         request.value = Number(value);
-        byId("value").value = "";
       }
-      act(element, request);
+      if (await act(element, request) && "value" in request) byId("value").value = "";
     });
     return element;
   };
@@ -377,7 +382,10 @@ function build() {
     byId("rates").append(html("span", { class: "name" }, titleOf(name)), ...buildRate(name, "reads"), ...buildRate(name, "writes"));
   }
   const healAll = byId("heal-all");
-  healAll.addEventListener("click", () => act(healAll, revert(state.status.faults.filter(isRevertible))));
+  healAll.addEventListener("click", () => {
+    const faults = state.status.faults.filter(isRevertible);
+    if (faults.length > 0) act(healAll, revert(faults));
+  });
   document.addEventListener("click", () => (byId("menu").hidden = true));
   document.addEventListener("keydown", (event) => {
     if (event.key === "Escape") byId("menu").hidden = true;
@@ -389,7 +397,8 @@ function render() {
   setText(byId("clock"), `${Math.floor(state.now)} s`);
   renderTiles();
   updates.forEach((update) => update());
-  byId("heal-all").disabled = !status.faults.some(isRevertible);
+  // A disabled button would lose the focus.
+  byId("heal-all").ariaDisabled = String(!status.faults.some(isRevertible));
   reconcile(byId("faults"), status.faults, (fault) => fault.id, buildFault);
   const [manual, series] = [byId("manual"), byId("series")];
   reconcile(manual, activity.manual, (it) => it.operation.index, (it) => buildEntry(manual, it));
