@@ -6,6 +6,7 @@ use clap::Command;
 use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
 use splitbrain_support::names::hint;
 
+use super::commands::show::meaning;
 use super::commands::suite::MoreWorkloads;
 
 /// Gives an error about an unknown command, flag or value the tip of [`hint`], and one about a missing
@@ -19,7 +20,9 @@ pub(super) fn improve(mut error: Error, mut program: Command, arguments: &[OsStr
     let mut command = innermost(&program, arguments).clone();
     let tip = if let Some(word) = written(ContextKind::InvalidSubcommand) {
         let visible = command.get_subcommands().filter(|it| !it.is_hide_set());
-        hint(word, &visible.map(Command::get_name).collect::<Vec<_>>())
+        let of_check =
+            meaning(word).map(|_| format!("for that check, use `splitbrain show {word}`"));
+        of_check.or_else(|| hint(word, &visible.map(Command::get_name).collect::<Vec<_>>()))
     } else if let Some(ContextValue::Strings(values)) = error.get(ContextKind::ValidValue) {
         let values: Vec<&str> = values.iter().map(String::as_str).collect();
         let word = written(ContextKind::InvalidValue).filter(|word| !word.is_empty());
@@ -75,6 +78,10 @@ fn for_value(word: &str, values: &[&str], command: &Command) -> Option<String> {
         "list" if splitbrain_targets::target(word).is_some() => {
             Some(format!("for its settings, use `splitbrain list targets {word}`"))
         }
+        "init" if splitbrain_targets::drivers().contains(&word) => Some(format!(
+            "for a store with that protocol, write a target file with `driver: {word}`. For the built-in \
+             target, use `splitbrain run register --target {word}`"
+        )),
         "init" => hint(word, values).or_else(|| {
             Some(format!("to write into a directory, use `splitbrain init http {word}`"))
         }),

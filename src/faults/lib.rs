@@ -61,6 +61,7 @@ pub use role::{Role, Spelling, is_role};
 pub use server::{Disruptions, Server, Servers, StillDown};
 pub use spec::{FaultSpec, FaultTarget, Timing, Turn};
 use splitbrain_checkers::history::Name;
+pub use splitbrain_injectors::disk::Trouble;
 pub use splitbrain_injectors::disk::{At, FileCall as Call};
 pub use topology::{
     Network, NodeRole, ROLE_NAMES, Service, Topology, is_keyword, node_names, role_list, role_names,

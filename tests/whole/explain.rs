@@ -65,7 +65,7 @@ fn an_interrupt_keeps_the_experiments_so_far_and_names_no_party_for_certain() {
     let mut started = scene.start(&["explain", "--json"]);
     started.until("the first experiment", |_| trials(&failed.folder) > 0);
     started.signal(Signal::SIGINT);
-    assert_eq!(started.exit(), 1, "{}", started.stderr());
+    assert_eq!(started.end(), 1, "{}", started.stderr());
 
     let summary: Value = serde_json::from_str(&started.stdout()).unwrap();
     let cause = &summary["outcome"]["cause"];

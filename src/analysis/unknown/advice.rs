@@ -1,6 +1,6 @@
 //! The next step for each cause, where no [exact change](super::changes) is known.
 
-use splitbrain_faults::Unverified;
+use splitbrain_faults::{Trouble, Unverified};
 
 use super::Cause::{self, *};
 
@@ -133,6 +133,9 @@ fn of_fault(reason: &Unverified) -> &'static str {
         NothingWiped => "keep the data in `{data}`, or omit `wipe` for an in-memory store",
         NothingTruncated { .. } => "truncate a file that the run's crash-points.jsonl lists",
         CommandFailed { .. } => "append `|| true` to the command if that is expected",
+        NoDiskCall { trouble: Trouble::Full } => {
+            "write more during the fault, as with `value-size: 64KiB`: a server may have reserved space in advance"
+        }
         NoDiskCall { .. } => {
             "lengthen the fault, and check that the server's files are in `{data}`"
         }

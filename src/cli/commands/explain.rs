@@ -19,6 +19,7 @@ use splitbrain_support::{duration, text};
 
 use super::report::unjudged;
 use super::run::{self, RunSettings};
+use super::show::meaning;
 use super::{harness_error, refuse};
 use crate::cli::options::timeout;
 use crate::cli::prepare::command;
@@ -82,6 +83,11 @@ pub(crate) fn execute(arguments: &ExplainArgs) -> Exit {
         budget: arguments.budget,
     };
     let (run, _) = recorded::split_workload(&arguments.run);
+    if let Some(check) = run.to_str().filter(|it| !run.exists() && meaning(it).is_some()) {
+        return refuse(format!(
+            "`explain` takes a failed run. For that check, use `splitbrain show {check}`"
+        ));
+    }
     let directory = recorded::resolve(run, &arguments.results, &[Kind::Run]).map_err(refuse);
     match directory.and_then(|it| explain(&it, &permission)) {
         Ok(conclusion) => {

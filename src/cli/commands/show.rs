@@ -1,7 +1,9 @@
 //! `splitbrain show`: prints a built-in workload or target, to read or to copy.
 
 use clap::{Args, ValueEnum};
+use splitbrain_checkers::registry;
 use splitbrain_plan::{Kind, Registry, is_listed};
+use splitbrain_spec::CHECKS;
 use splitbrain_support::exit::Exit;
 use splitbrain_support::names::hint;
 
@@ -14,7 +16,7 @@ pub(crate) struct ShowArgs {
     /// Only needed if a workload and a target have the same name
     #[arg(value_enum)]
     pub kind: Option<Kind>,
-    /// Built-in workload or target (see `splitbrain list workloads` and `splitbrain list targets`)
+    /// Built-in workload or target, or a check (see `splitbrain list workloads` and `splitbrain list targets`)
     pub name: String,
 }
 
@@ -29,6 +31,12 @@ pub(crate) fn execute(arguments: &ShowArgs) -> Exit {
     }
 }
 
+/// What the check or the model of this name requires.
+pub(crate) fn meaning(name: &str) -> Option<&'static str> {
+    let of_workload = CHECKS.iter().find(|it| it.0 == name).map(|it| it.1);
+    of_workload.or_else(|| Some(registry::find(name)?.about))
+}
+
 /// The file without its link to the schema, which is relative to the repository.
 fn text(ShowArgs { kind, name }: &ShowArgs, registry: &Registry) -> Result<String, String> {
     let kinds = if kind.is_some() { kind.as_slice() } else { Kind::value_variants() };
@@ -39,6 +47,11 @@ fn text(ShowArgs { kind, name }: &ShowArgs, registry: &Registry) -> Result<Strin
             Ok(lines.filter(|line| !line.starts_with("# yaml-language-server:")).collect())
         }
         [] => {
+            if let Some(meaning) = meaning(name).filter(|_| kind.is_none()) {
+                return Ok(format!(
+                    "{name}: {meaning}\n\n`splitbrain list checkers` describes all checks.\n"
+                ));
+            }
             let known: Vec<&str> =
                 files().map(|(name, _)| *name).filter(|it| is_listed(it)).collect();
             let kinds: Vec<&str> = kinds.iter().map(|kind| kind.as_str()).collect();
@@ -69,6 +82,7 @@ mod tests {
         for (line, part) in [
             ("register", "\ntype: register\n"),
             ("etcd", "\ndriver: http\n"),
+            ("linearizable", "behaves like a single copy"),
             ("findings/etcd-locks", "\ntype: lock\n"),
             ("workload kafka", "\ntype: log\n"),
             ("target kafka", "\ndriver: kafka\n"),

@@ -121,6 +121,10 @@ fn accepted(path: &Path, kind: &str, built_in: &[&str]) -> String {
         return format!("did you mean `{}`?", file.display());
     }
     let name = path.file_name().unwrap_or_default().to_string_lossy();
+    // An image's tag follows a colon, but a target's version an `@`.
+    if let Some((target, version)) = name.split_once(':').filter(|it| built_in.contains(&it.0)) {
+        return format!("did you mean `{target}@{version}`?");
+    }
     let name = name.split('@').next().unwrap_or_default();
     hint(name.trim_end_matches(".yaml").trim_end_matches(".yml"), built_in).unwrap_or_else(|| {
         let file = "the path of a YAML file (`splitbrain init` writes one)";

@@ -44,6 +44,7 @@ pub fn outlook(plan: &RunSpec) -> Vec<Note> {
 fn of_workload(plan: &RunSpec) -> Vec<Note> {
     let mut lines = Vec::from_iter(fail_fast::note(plan).map(Note::info));
     lines.extend(target_warnings(&plan.target));
+    lines.extend(sharding_note(plan));
     let phases = &plan.workload.phases;
     let partitions: Vec<&PhaseSpec> = phases.iter().filter(|it| it.has_partition()).collect();
     if plan.target.is_attached()
@@ -157,6 +158,17 @@ fn failover_note(plan: &RunSpec) -> Option<Note> {
 pub fn target_warnings(target: &TargetSpec) -> Vec<Note> {
     let warnings = target.stack.warnings.iter().map(String::as_str).chain(pod_advice(target));
     warnings.map(Note::warning).collect()
+}
+
+/// The name of a target such as `redis` does not say that the user's client must find the shards.
+fn sharding_note(plan: &RunSpec) -> Option<Note> {
+    let has_own_client = plan.workload.shell.is_some() || plan.command.is_some();
+    let is_sharded = plan.target.traits.sharded == Some(true);
+    let about = plan.target.about.as_ref().filter(|_| is_sharded && has_own_client)?;
+    Some(Note::info(format!(
+        "`{}` is {about}. Use a client for a cluster, or another target (`splitbrain list targets`)",
+        plan.target.name
+    )))
 }
 
 /// For pods that were selected by their addresses.

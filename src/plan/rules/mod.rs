@@ -408,7 +408,8 @@ fn checks(workload: &WorkloadSpec, unclear: Unclear, problems: &mut Problems) {
             needs(
                 workload.has_partitions(),
                 "requires a partition",
-                "add `- { partition: { isolate: one }, for: 8s }`, or remove the check",
+                "add `- { partition: { isolate: one }, for: 8s }`, or remove the check. For other faults, \
+                 use a limit such as `expect: [downtime<5s]`",
             );
         }
         if check == Check::Available

@@ -60,6 +60,8 @@ pub struct OwnTargets {
     control: Option<Named>,
     config: Option<Entry>,
     control_config: Option<Entry>,
+    /// Whether it has the field `target`, even with a mistake.
+    names_target: bool,
 }
 
 /// What applies of [`OwnTargets`] beside the command line.
@@ -103,11 +105,18 @@ pub fn read(reader: &Reader, fields: &Fields) -> OwnTargets {
         Some(one(reader, &fields))
     });
     let config = fields.get(config::FIELD.0).cloned();
-    OwnTargets { usual: one(reader, fields), control, config, control_config }
+    let names_target = fields.get("target").is_some();
+    OwnTargets { usual: one(reader, fields), control, config, control_config, names_target }
 }
 
 fn one(reader: &Reader, fields: &Fields) -> Named {
     let target = fields.get("target").and_then(|entry| {
+        if matches!(entry.value.kind, Kind::List(_)) {
+            let accepted = "for a system of several stores, name a Compose file, or a target file with \
+                            `services` (docs/clusters.md)";
+            reader.refuse(&entry.value.bytes, "a workload has one target, not a list", accepted);
+            return None;
+        }
         let written = reader.text(&entry.value, "target", fields.example("target"))?;
         Some((TargetRef::from(written), entry.value.bytes.clone()))
     });
@@ -162,7 +171,7 @@ impl OwnTargets {
             }
             (None, _) => {}
         }
-        if own.target.is_none() && asked.target.is_none() {
+        if own.target.is_none() && asked.target.is_none() && !self.names_target {
             let workload = &line.source.text[arguments.workload.clone()];
             let accepted = "add `--target` with a target file or a built-in target (see \
                             `splitbrain list targets`)";

@@ -157,7 +157,15 @@ fn execute(arguments: &Request<'_>) -> Exit {
 
 /// What to say to one who gave no model: those that suit the history, and all.
 fn which_model(history: &Path) -> String {
-    let recorded = if history.is_file() { read_recorded(history).ok() } else { None };
+    let recorded = match history.is_file().then(|| read_recorded(history)).transpose() {
+        Ok(recorded) => recorded,
+        Err(error) => {
+            return format!(
+                "{}: {error}\n--model is missing too. `splitbrain list checkers` has the models",
+                history.display()
+            );
+        }
+    };
     let likely = recorded
         .map(|recorded| likely::models(&recorded.reading.history.operations))
         .filter(|likely| !likely.is_empty())

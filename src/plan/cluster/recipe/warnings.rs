@@ -70,7 +70,7 @@ fn check_field(Entry { key, value, .. }: &Entry, warnings: &mut Vec<String>) {
         "ready" => {
             // Another placeholder may supply the scheme.
             let lacks_scheme = |url: &str| {
-                !url.contains("://") && (url.starts_with("{ip}") || !url.starts_with('{'))
+                !url.contains("://") && (url.starts_with("{ip}") || !url.starts_with(['{', '/']))
             };
             if text_of("http").is_some_and(lacks_scheme) {
                 warnings.push("`ready.http` has no scheme. Start it with `http://`".into());
