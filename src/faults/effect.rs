@@ -45,21 +45,44 @@ pub struct Effect {
 #[serde(tag = "reason", rename_all = "kebab-case")]
 pub enum Unverified {
     NothingWiped,
-    NothingTruncated { pattern: String },
-    CommandFailed { option: String },
-    NoDiskCall { trouble: Trouble },
-    NoPacket { option: String },
-    NoLinkEvidence { detail: String },
+    NothingTruncated {
+        pattern: String,
+    },
+    CommandFailed {
+        option: String,
+    },
+    NoDiskCall {
+        trouble: Trouble,
+    },
+    NoPacket {
+        option: String,
+    },
+    NoLinkEvidence {
+        detail: String,
+    },
     NoHttp,
     NoClockChange,
+    /// Something else than the run started the server.
+    EarlyRestart,
     NoDiskWrite,
-    Untraced { detail: String },
-    SharedVolume { volume: String, writers: Vec<Name> },
-    NoAdminEffect { detail: String },
-    NoPartition { detail: String },
+    Untraced {
+        detail: String,
+    },
+    SharedVolume {
+        volume: String,
+        writers: Vec<Name>,
+    },
+    NoAdminEffect {
+        detail: String,
+    },
+    NoPartition {
+        detail: String,
+    },
     FinishedJob,
     NoLockHolder,
-    NotRejoined { nodes: Vec<Name> },
+    NotRejoined {
+        nodes: Vec<Name>,
+    },
 }
 
 /// The unsynced changes that a power cut discarded.
@@ -333,6 +356,7 @@ impl fmt::Display for Unverified {
                 "it hit only a setup job that had finished",
             ),
             Unverified::NoPartition { detail } => f.write_str(detail),
+            Unverified::EarlyRestart => f.write_str("the server was started again before the fault ended"),
             Unverified::NoClockChange => {
                 f.write_str("the clock skew was too small to measure")
             }

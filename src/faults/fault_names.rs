@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 
 use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Partition;
-use splitbrain_sandbox::hosts::CLIENTS;
 
-use crate::kinds::partition::{PARTITION, REJECT_SUFFIX};
+use crate::kinds::partition::REJECT_SUFFIX;
 use crate::{FaultRecord, Role, Spelling};
 
 /// The names of the partitions that were in effect together: `isolate n1`, `isolate n2`.

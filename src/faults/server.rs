@@ -76,8 +76,8 @@ pub trait Server: Send + Sync {
         Ok(())
     }
 
-    /// Restarts the processes that have exited, on their existing data. If a supervisor does that, waits
-    /// for the restart and returns its time.
+    /// Restarts the processes that have exited, on their existing data. Returns the time of the restart if
+    /// something else has done it.
     async fn start(&self) -> io::Result<Option<Instant>>;
 
     /// The processes that can be [selected](Server::select).

@@ -27,9 +27,9 @@ pub const PHASES: [&str; 7] = [
     "healthy: 2s",
 ];
 /// How long service managers and engines wait before they start something again.
-pub const DELAY: Duration = Duration::from_millis(700);
+const DELAY: Duration = Duration::from_millis(700);
 /// How much later than somebody listens again a run may say so: it moves into the new network first.
-pub const NOTICED_WITHIN: Duration = Duration::from_secs(3);
+const NOTICED_WITHIN: Duration = Duration::from_secs(3);
 
 /// Starts the server again whenever it has ended, until `work` is done. `tell` hears of its process, or 0;
 /// `work` hears how long each time nobody listened at its `address`, if it has one.

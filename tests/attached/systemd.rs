@@ -1,11 +1,12 @@
 //! `kill` and `stop` on the services of a real systemd.
 
+use std::time::Duration;
+
 use serde_json::Value;
 
 use crate::deployments::{Cluster, Deployment};
-use crate::endings::{DELAY, NOTICED_WITHIN, PHASES, between};
+use crate::endings::{PHASES, between};
 use crate::scene::{Run, light};
-use crate::shared::decided;
 
 fn services(database: &str) -> Cluster {
     Cluster::start(database, Deployment::Systemd, "none")
@@ -17,7 +18,7 @@ fn configure(cluster: &Cluster, member: u32, option: &str) {
     cluster.shell.succeed(&format!("echo {option} >>{file}; systemctl daemon-reload"));
 }
 
-/// How often systemd has restarted each member.
+/// How often each member has been started again.
 fn restarts(cluster: &Cluster) -> Vec<u32> {
     // A run resets `NRestarts`.
     let starts =
@@ -31,31 +32,46 @@ fn run(cluster: &Cluster, phases: &[&str]) -> Run {
 }
 
 #[test]
-fn only_a_service_that_systemd_restarts_is_killed_and_stopped() {
+fn a_service_stays_down_for_the_whole_fault_and_the_units_that_require_it_keep_running() {
     let cluster = services("etcd");
-    configure(&cluster, 2, "Restart=on-failure");
-    let rejected = run(&cluster, &PHASES);
-    let is_explained = rejected.stderr.contains("member2.service has `Restart=on-failure`");
-    assert!(rejected.exit >= 254 && is_explained, "{}", rejected.story());
-    assert_eq!(restarts(&cluster), [0, 0, 0]);
-
-    configure(&cluster, 2, "Restart=always");
-    configure(&cluster, 2, &format!("RestartSec={}ms", DELAY.as_millis()));
-    let attempt = || {
-        let before = restarts(&cluster)[1];
-        let run = run(&cluster, &PHASES);
-        assert_eq!((run.exit, run.faults().len()), (0, 2), "{}", run.story());
-        assert_eq!(restarts(&cluster), [0, before + 2, 0]);
-        run
-    };
-    let is_late = |it: &Value| between(it, "began", "heal_commanded") > DELAY + NOTICED_WITHIN;
-    let run = decided(attempt, |run| {
-        let late = run.faults().into_iter().find(is_late)?;
-        Some(format!("the restart was noticed late: {late}"))
-    });
-    assert!(run.faults().iter().all(|it| between(it, "commanded", "healed") >= DELAY));
+    let application = "[Unit]\\nRequires=member2.service\\n[Service]\\nExecStart=/bin/sleep 1h\\n";
+    cluster.shell.succeed(&format!(
+        "printf '{application}' >/run/units/shop.service; systemctl daemon-reload; systemctl start shop"
+    ));
+    let run = run(&cluster, &PHASES);
+    assert_eq!((run.exit, run.faults().len()), (0, 2), "{}", run.story());
+    let is_held = |it: &Value| between(it, "commanded", "heal_commanded") >= Duration::from_secs(2);
+    assert!(run.faults().iter().all(is_held), "{:?}", run.faults());
     assert!(run.stderr.contains("systemd unit member2.service (n2)"), "{}", run.stderr);
     run.assert_cuts(1);
+    cluster.shell.succeed("systemctl is-active shop; systemctl stop shop");
+    cluster.verify();
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_partition_begins_and_ends_while_a_node_is_down_or_paused() {
+    let cluster = services("etcd");
+    for fault in ["kill", "stop", "pause"] {
+        let partition = "{ partition: { isolate: n1 }, from: 2s, for: 4s }";
+        let overlap = format!("{{ faults: [{{ {fault}: n3 }}, {partition}], for: 12s }}");
+        let run = run(&cluster, &["healthy: 2s", &overlap, "healthy: 5s"]);
+        assert_eq!(run.exit, 0, "{}", run.story());
+        assert_eq!(run.partitions()[0]["proof"]["proof"], "confirmed", "{}", run.story());
+    }
+    cluster.verify();
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_kill_that_another_program_ends_is_unverified() {
+    let cluster = services("etcd");
+    let monitor = "until systemctl -q is-active member2; do sleep 2; systemctl start member2; done";
+    cluster.shell.succeed(&format!("systemd-run sh -c 'while sleep 0.2; do {monitor}; done'"));
+    let run = run(&cluster, &["healthy: 2s", "{ kill: n2, for: 6s }", "healthy: 3s"]);
+    assert_eq!(run.exit, 2, "{}", run.story());
+    assert_eq!(run.faults()[0]["effect"]["unverified"]["reason"], "early-restart");
+    cluster.shell.succeed("systemctl stop 'run-*.service'");
     cluster.verify();
 }
 
@@ -71,7 +87,6 @@ fn a_partition_heals_while_a_service_is_down() {
         "healthy: 3s",
     ];
     let cluster = services("etcd");
-    configure(&cluster, 2, "RestartSec=6s");
     let run = run(&cluster, &phases);
     assert_eq!((run.exit, run.faults().len()), (0, 1), "{}", run.story());
     let proofs = Vec::from_iter(run.partitions().iter().map(|it| it["proof"]["proof"].clone()));
@@ -91,29 +106,19 @@ fn pauses_kills_and_stops_of_a_service_may_overlap() {
         "healthy: 3s",
     ];
     let cluster = services("etcd");
-    configure(&cluster, 2, &format!("RestartSec={}ms", DELAY.as_millis()));
     let run = run(&cluster, &phases);
     assert_eq!((run.exit, run.faults().len()), (0, 6), "{}", run.story());
-    assert_eq!(restarts(&cluster), [0, 3, 0]);
+    assert!(restarts(&cluster)[1] >= 2);
     cluster.verify();
 }
 
 #[test]
 #[ignore = "long: make test-all"]
-fn a_restart_before_any_failover_is_reported_with_a_delay_that_allows_one() {
+fn a_killed_leader_is_replaced_although_its_unit_restarts_it_at_once() {
     let cluster = services("redis");
-    let phases = ["healthy: 2s", "{ kill: leader, for: 2s }", "healthy: 2s"];
-    let warnings = |run: &Run| run.json("summary.json")["warnings"].to_string();
-    let early = run(&cluster, &phases);
-    let advice = warnings(&early);
-    let start = advice.find("RestartSec=").unwrap_or_else(|| panic!("{}", early.story()));
-    configure(&cluster, 1, advice[start..].split('`').next().unwrap());
-    cluster.verify();
-
-    let late = run(&cluster, &phases);
-    assert!(!warnings(&late).contains("RestartSec"), "{}", late.story());
+    let run = run(&cluster, &["healthy: 2s", "{ kill: leader, for: 12s }", "healthy: 2s"]);
     let primary = cluster.shell.succeed("redis-cli -p 26379 sentinel get-master-addr-by-name shop");
-    assert!(!primary.contains("6379"), "no failover: {}", late.story());
+    assert!(!primary.contains("6379"), "no failover: {}", run.story());
 }
 
 #[test]

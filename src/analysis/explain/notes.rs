@@ -1,7 +1,6 @@
 //! Everything that limits the outcome of a run and has no row among its checks.
 
 pub(crate) mod changes;
-mod early_restarts;
 pub(crate) mod restart_loops;
 mod target_defaults;
 pub(crate) mod timing;

@@ -144,6 +144,9 @@ fn of_fault(reason: &Unverified) -> &'static str {
             "select a link with plain HTTP/1, or use `lost-responses` for TLS and other protocols"
         }
         NoLinkEvidence { .. } | NoPartition { .. } => TEST_FAULTS,
+        EarlyRestart => {
+            "stop the socket unit, timer or monitor that starts the server, and run again"
+        }
         NoClockChange => "raise the skew, or lengthen the fault",
         Untraced { .. } => {
             "run it on Linux 5.5 or later, where `splitbrain doctor` allows clock faults"

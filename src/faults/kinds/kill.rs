@@ -9,7 +9,7 @@ use crate::process::PROCESS;
 use crate::wipe::{WIPE, Wiped};
 use crate::{
     Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, NodeState, Ongoing, Options,
-    RecoveredBy, process, wipe,
+    RecoveredBy, Unverified, process, wipe,
 };
 
 pub const KILL: Fault = Fault {
@@ -77,6 +77,10 @@ impl Ongoing for Down {
 
     async fn heal(self: Box<Self>) -> io::Result<(Evidence, Effect)> {
         let over = self.context.start().await?;
-        Ok((Evidence { over, ..self.words.into() }, self.effect))
+        // The kubelet decides when a pod returns, and the record has that time.
+        let is_early = over.is_some() && !self.context.topology.has_pods();
+        let effect =
+            if is_early { Effect::unverified(Some(Unverified::EarlyRestart)) } else { self.effect };
+        Ok((Evidence { over, ..self.words.into() }, effect))
     }
 }

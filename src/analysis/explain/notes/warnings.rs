@@ -16,7 +16,6 @@ use splitbrain_targets::types::REPLICA_READ;
 use splitbrain_workload::types::shell::UNREADABLE;
 use splitbrain_workload::types::shell::code::can_be_refused;
 
-use super::early_restarts::early_restart;
 use super::restart_loops::restart_loops;
 use super::target_defaults::decisive_defaults;
 use crate::cluster::windows::invoked_in;
@@ -64,7 +63,6 @@ pub(crate) fn all(data: &RunData) -> Vec<Note> {
         .chain(isolation.map(|it| Note::warning(it + ".")))
         .chain(Retries::of(data).and_then(Retries::warning).map(Note::warning))
         .chain(restart_loops(data))
-        .chain(early_restart(data))
         .chain(decisive_defaults(data))
         .chain(outside_files::warnings(&data.outside_files, &data.plan.target))
         .chain(of_cluster.map(Note::warning))

@@ -86,7 +86,7 @@ is_guarded() {
 # STATUS CGROUP: whether a supervisor killed a connection test with its node, or removed the cgroup.
 ended_with_node() { [ -n "$2" ] && { [ "$1" -gt 128 ] || [ ! -d "$2" ]; }; }
 has_stopped() { ls "$here"/stopped-* >/dev/null 2>&1; }
-# [PROGRAM]: runs the journal. Fails and keeps it if our chain remains or a container did not start.
+# [PROGRAM]: runs the journal. Fails and keeps it if our chain remains or a server did not start.
 undo() {
     [ ! -e "$here/journal" ] || sh "$here/journal" "${1:-}"
     if ours_left || has_stopped; then return 1; fi
@@ -124,10 +124,15 @@ for family in iptables ip6tables; do
     remove $family mangle SPLITBRAIN_QUEUES
 done
 remove iptables nat SPLITBRAIN_NAT
-# Starts the stopped containers. The argument replaces a splitbrain that is no longer at its path.
+# Starts the stopped units and containers. The argument replaces a splitbrain that is no longer at its path.
 for record in "${0%/*}"/stopped-*; do
     [ -e "$record" ] || continue
     { read -r name; read -r socket; read -r id; read -r started; read -r program; } <"$record"
+    if [ "$socket" = systemd ]; then
+        systemctl reset-failed "$name" 2>/dev/null
+        systemctl start --no-block "$name" && rm "$record" && echo "started $name"
+        continue
+    fi
     [ -x "$program" ] || program=${1:-splitbrain}
     "$program" start-container "$socket" "$id" "$started" && rm "$record" &&
         echo "started container $name"
@@ -292,7 +297,7 @@ go-on)
     rm "$here/holder-$1"
     ;;
 # KEY: records a container that the cleanup must start. Reads five lines: its name, the engine's
-# socket, its ID, its start time, and the path of splitbrain.
+# socket, its ID, its start time, and the path of splitbrain. For a unit, they are its name, `systemd`, and three empty ones.
 stopped)
     as_owner
     timeout 20 cat >"$here/record" || fail 5 "cannot write to $here"
@@ -355,7 +360,7 @@ connect)
 # Reverts all changes and releases the machine.
 release)
     as_owner
-    undo || fail 5 "a rule remains, or a container did not start. See $here/journal"
+    undo || fail 5 "a rule remains, or a server did not start. See $here/journal"
     ;;
 # PROGRAM: the same for any owner, or for a chain whose directory is gone.
 heal)
@@ -368,7 +373,7 @@ heal)
     fi
     lock
     echo "held by $(first_line "$here/owner" || echo "an unknown run")"
-    undo "${1:-}" || fail 5 "a rule remains, or a container did not start. See $here/journal"
+    undo "${1:-}" || fail 5 "a rule remains, or a server did not start. See $here/journal"
     ;;
 # Prints each network namespace that a run holds or held, and one of its processes if it has any.
 places)
@@ -392,7 +397,7 @@ forget)
     here=$root/$1
     echo "held by $(first_line "$here/owner")"
     unshare --net sh "$here/journal" "${2:-}"
-    ! has_stopped || fail 5 "a container did not start. See $here/journal"
+    ! has_stopped || fail 5 "a server did not start. See $here/journal"
     rm -rf "$here" || fail 5 "cannot remove $here"
     # Other runs may still use it.
     rmdir "$root" 2>/dev/null || true

@@ -1,17 +1,17 @@
-//! Faults on an attached node's server outside a container: pause, and kill or stop if a [`Supervisor`] restarts it.
+//! Faults on an attached node's server outside a container: pause, and kill or stop if it has a [`Supervisor`].
 
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use nix::sys::signal::Signal;
 use splitbrain_faults::{Server, StillDown};
 use splitbrain_spec::{NodeSpec, Site};
 use splitbrain_support::moves::Moves;
 use splitbrain_support::netns;
+use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::processes;
 use super::sockets::Socket;
@@ -27,13 +27,21 @@ const STOPS_WITHIN: Duration = Duration::from_secs(20);
 /// How long their supervisor may take until somebody listens at the node again.
 const BACK_WITHIN: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(50);
+/// How often a server that is held down is looked for.
+const WATCH_PAUSE: Duration = Duration::from_millis(500);
 
 /// A node and the keeper of its machine.
 pub struct AttachedServer {
     place: Arc<Place>,
     supervisor: Option<Supervisor>,
-    /// Waits for the restart and returns its time.
-    returning: Mutex<Option<JoinHandle<io::Result<Instant>>>>,
+    down: Mutex<Option<Down>>,
+}
+
+/// A server that a fault holds down.
+struct Down {
+    is_released: watch::Sender<bool>,
+    /// Ends when it runs again. It has the time of that if it came before the release.
+    returning: JoinHandle<io::Result<Option<Instant>>>,
 }
 
 /// A server after a kill or stop.
@@ -74,18 +82,30 @@ impl Place {
         processes::roots(&node, sockets)
     }
 
-    /// Waits until the server listens again, and its rules are in place.
-    ///
-    /// The error is [`StillDown`] only if the server stayed down.
-    async fn back(
+    /// See [`Down::returning`].
+    async fn return_of(
         self: Arc<Place>,
         supervisor: Supervisor,
         had_address: bool,
-    ) -> io::Result<Instant> {
+        mut is_released: watch::Receiver<bool>,
+    ) -> io::Result<Option<Instant>> {
+        let mut early = None;
+        while early.is_none() && timeout(WATCH_PAUSE, is_released.changed()).await.is_err() {
+            early = supervisor.process().await.ok().flatten().map(|_| Instant::now());
+        }
+        self.back(supervisor, had_address).await?;
+        self.relocation.arrive(&self.node.name).await.map_err(io::Error::other)?;
+        Ok(early)
+    }
+
+    /// Waits until the server listens again, and its rules are in place.
+    ///
+    /// The error is [`StillDown`] only if the server stayed down.
+    async fn back(&self, supervisor: Supervisor, had_address: bool) -> io::Result<()> {
         let (ended, name, mut followed) = (Instant::now(), &self.node.name, None);
         loop {
             let (is_down, why) = match self.state(&supervisor, had_address, &mut followed).await {
-                Ok(State::Up) => return Ok(Instant::now()),
+                Ok(State::Up) => return Ok(()),
                 Ok(State::Moved) => {
                     let ip = self.node.ip;
                     return Err(io::Error::other(format!(
@@ -160,65 +180,72 @@ impl AttachedServer {
         let (node, keepers, relocation) =
             (node.clone(), Arc::clone(keepers), Arc::clone(relocation));
         let place = Arc::new(Place { node, keepers, keeper, relocation });
-        AttachedServer { place, supervisor, returning: Mutex::default() }
-    }
-
-    /// Waits until the supervisor has restarted the server after an overlapping kill or stop.
-    async fn restarted(&self) {
-        while self.returning().as_ref().is_some_and(|restart| !restart.is_finished()) {
-            sleep(PAUSE).await;
-        }
+        AttachedServer { place, supervisor, down: Mutex::default() }
     }
 
     async fn pause(&self) -> Result<(), KeeperError> {
-        self.restarted().await;
         let keeper = self.place.keeper();
         let sockets = keeper.sockets().await?;
         let processes = self.place.listeners(&sockets);
         let mut processes = processes.map_err(|why| keeper.refused("locating the node", why))?;
         processes.extend(processes::companions(&self.place.node, &sockets));
+        // Its backlog fills up, and connections to it then time out.
+        self.place.relocation.depart(&self.place.node.name);
         keeper.pause(&self.place.node.name, &processes).await
     }
 
-    /// Sends the signal, then SIGKILL if the server takes too long to exit. Returns whether the first
-    /// signal was enough.
-    async fn end(&self, signal: Signal) -> io::Result<bool> {
-        let unsupervised = || io::Error::other("no supervisor would restart the server");
-        let supervisor = self.supervisor.as_ref().ok_or_else(unsupervised)?;
-        self.restarted().await;
-        let process = supervisor.process().await.map_err(io::Error::other)?;
-        let down = || io::Error::other(format!("{supervisor} is not running"));
-        let process = process.ok_or_else(down)?;
-        let had_address = self.place.has_address().await.map_err(io::Error::other)?;
-        if self.place.has_network() {
-            self.place.keeper().outlive_node().await.map_err(io::Error::other)?;
-            self.place.relocation.depart(&self.place.node.name);
-        }
-        let mut tidy = true;
-        let mut ways = vec![(Signal::SIGKILL, KILLED_WITHIN)];
-        if signal != Signal::SIGKILL {
-            ways.insert(0, (signal, STOPS_WITHIN));
-        }
-        for (signal, within) in ways {
-            supervisor.signal(signal).await.map_err(io::Error::other)?;
-            if has_ended(supervisor, process, within).await {
-                let back = Arc::clone(&self.place).back(supervisor.clone(), had_address);
-                *self.returning() = Some(tokio::spawn(back));
-                return Ok(tidy);
-            }
-            tidy = false;
-        }
-        Err(io::Error::other(format!("process {process} did not exit after SIGKILL")))
+    fn supervisor(&self) -> io::Result<&Supervisor> {
+        self.supervisor
+            .as_ref()
+            .ok_or_else(|| io::Error::other("no unit could start the server again"))
     }
 
-    fn returning(&self) -> MutexGuard<'_, Option<JoinHandle<io::Result<Instant>>>> {
-        self.returning.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Stops the unit, and kills a server that takes too long. Returns whether it exited by itself.
+    async fn end(&self, is_graceful: bool) -> io::Result<bool> {
+        let (supervisor, place) = (self.supervisor()?, &self.place);
+        let Some(process) = supervisor.process().await.map_err(io::Error::other)? else {
+            return match self.down().is_some() {
+                true => Ok(true),
+                false => Err(io::Error::other(format!("{supervisor} is not running"))),
+            };
+        };
+        let had_address = place.has_address().await.map_err(io::Error::other)?;
+        if place.has_network() {
+            place.keeper().outlive_node().await.map_err(io::Error::other)?;
+        }
+        let noted = place.keeper().note_stopped(place.node.name.to_string(), supervisor.record());
+        noted.await.map_err(io::Error::other)?;
+        place.relocation.depart(&place.node.name);
+        if is_graceful {
+            supervisor.stop().await.map_err(io::Error::other)?;
+        }
+        let has_exited = is_graceful && has_ended(supervisor, STOPS_WITHIN).await;
+        if !has_exited {
+            supervisor.kill().await.map_err(io::Error::other)?;
+            if !has_ended(supervisor, KILLED_WITHIN).await {
+                return Err(io::Error::other(format!(
+                    "process {process} did not exit after SIGKILL"
+                )));
+            }
+        }
+        // A kill may have interrupted a stop.
+        self.down().get_or_insert_with(|| {
+            let (is_released, receiver) = watch::channel(false);
+            let returning = Arc::clone(place).return_of(supervisor.clone(), had_address, receiver);
+            Down { is_released, returning: tokio::spawn(returning) }
+        });
+        Ok(has_exited)
+    }
+
+    fn down(&self) -> MutexGuard<'_, Option<Down>> {
+        self.down.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-async fn has_ended(supervisor: &Supervisor, process: u32, within: Duration) -> bool {
+/// It also waits for a process that systemd started before the stop reached it.
+async fn has_ended(supervisor: &Supervisor, within: Duration) -> bool {
     let deadline = Instant::now() + within;
-    while supervisor.process().await == Ok(Some(process)) {
+    while matches!(supervisor.process().await, Ok(Some(_))) {
         if Instant::now() >= deadline {
             return false;
         }
@@ -234,20 +261,25 @@ impl Server for AttachedServer {
     }
 
     async fn thaw(&self) -> io::Result<()> {
-        self.place.keeper().go_on(&self.place.node.name).await.map_err(io::Error::other)
+        let name = &self.place.node.name;
+        self.place.keeper().go_on(name).await.map_err(io::Error::other)?;
+        self.place.relocation.arrive(name).await.map_err(io::Error::other)
     }
 
     async fn kill(&self) -> io::Result<()> {
-        self.end(Signal::SIGKILL).await.map(drop)
+        self.end(false).await.map(drop)
     }
 
     async fn stop(&self) -> io::Result<bool> {
-        self.end(Signal::SIGTERM).await
+        self.end(true).await
     }
 
     async fn start(&self) -> io::Result<Option<Instant>> {
-        let returning = self.returning().take();
-        let Some(returning) = returning else { return Ok(None) };
-        returning.await?.map(Some)
+        let Some(Down { is_released, returning }) = self.down().take() else { return Ok(None) };
+        is_released.send_replace(true);
+        self.supervisor()?.start().await.map_err(io::Error::other)?;
+        // From here on, the unit's own policy applies again.
+        self.place.keeper().note_started(&self.place.node.name).await.map_err(io::Error::other)?;
+        returning.await?
     }
 }

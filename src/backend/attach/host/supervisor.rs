@@ -1,12 +1,11 @@
-//! The systemd unit that restarts an attached node's server.
+//! The systemd unit of an attached node's server.
 //!
-//! Outside containers, `kill`, `stop` and `restart` require one, because the server must come back even if
-//! splitbrain dies. They signal the whole unit, so it must belong to that node alone.
+//! Outside containers, `kill`, `stop` and `restart` require one, so that the watchdog can start the server if
+//! splitbrain dies. They stop the whole unit, so it must belong to that node alone. Its configuration is not changed.
 
 use std::fmt;
 use std::sync::Arc;
 
-use nix::sys::signal::Signal;
 use splitbrain_spec::{Clients, NodeSpec, TargetSpec};
 use splitbrain_support::netns;
 
@@ -19,6 +18,22 @@ use crate::attach::discovery::patroni;
 /// Why a node with `clients: beside` cannot be restarted.
 pub const CLIENTS_WOULD_STAY: &str =
     "its clients would stay in the old network namespace. Set `clients: outside`";
+
+/// A property of a unit, its harmless values, and what a stop does with any other.
+const STOP_HAZARDS: [(&str, &[&str], &str); 5] = [
+    ("Transient", &["no"], "systemd would forget it once it is stopped"),
+    ("RefuseManualStart", &["no"], "it could not be started again"),
+    ("RefuseManualStop", &["no"], "it cannot be kept down"),
+    ("BoundBy", &[""], "that unit would be stopped too"),
+    // Versions before 235 lack it.
+    (
+        "RuntimeDirectoryPreserve",
+        &["no", "yes", ""],
+        "a stop would delete files that a crash keeps",
+    ),
+];
+/// Without it, the units that require this one would be stopped too, and stay so.
+const ALONE: &str = "--job-mode=ignore-requirements";
 
 #[derive(Clone)]
 pub struct Supervisor {
@@ -34,18 +49,18 @@ struct Listener {
     machine: Arc<dyn Machine>,
 }
 
-/// Finds the supervisor of every node that has `signals`, in node order. Changes nothing. `machines` has
+/// Finds the supervisor of every node that a fault may end, in node order. Changes nothing. `machines` has
 /// one entry per node, or one for all.
 ///
 /// # Errors
-/// One reason for each node that cannot safely receive its signals.
+/// One reason for each node that cannot safely be stopped.
 pub async fn find_all(
     target: &TargetSpec,
     machines: &[Arc<dyn Machine>],
-    signals: impl Fn(&NodeSpec) -> Vec<Signal>,
+    may_end: impl Fn(&NodeSpec) -> bool,
 ) -> Result<Vec<Option<Supervisor>>, Vec<String>> {
     let nodes = target.nodes.all();
-    if nodes.iter().all(|node| signals(node).is_empty()) {
+    if !nodes.iter().any(&may_end) {
         return Ok(vec![None; nodes.len()]);
     }
     // All nodes are located: one that no fault hits may share a unit with one that is hit.
@@ -62,8 +77,7 @@ pub async fn find_all(
     }
     let mut supervisors = Vec::new();
     for (node, listener) in nodes.iter().zip(&listeners) {
-        let signals = signals(node);
-        if signals.is_empty() {
+        if !may_end(node) {
             supervisors.push(None);
             continue;
         }
@@ -75,7 +89,7 @@ pub async fn find_all(
         } else if node.site.namespace_process().is_some_and(netns::is_pod) {
             Err("it is a Kubernetes pod. Select it with `--kube` (docs/kubernetes.md)".into())
         } else {
-            listener.supervisor(&signals, &sharing).await
+            listener.supervisor(&sharing).await
         };
         match found {
             Ok(supervisor) => supervisors.push(Some(supervisor)),
@@ -104,8 +118,8 @@ impl Listener {
     }
 
     /// `sharing` names the other nodes in the same unit.
-    async fn supervisor(&self, signals: &[Signal], sharing: &[&str]) -> Result<Supervisor, String> {
-        const OWN_UNIT: &str = "Give the server its own unit with `Restart=always`";
+    async fn supervisor(&self, sharing: &[&str]) -> Result<Supervisor, String> {
+        const OWN_UNIT: &str = "Give the server its own unit";
         let (process, machine) = (self.processes[0], &*self.machine);
         let Some(unit) = &self.unit else {
             return Err(format!("process {process} is not in a systemd service. {OWN_UNIT}"));
@@ -125,15 +139,17 @@ impl Listener {
             return Err(format!(
                 "the server (process {process}) is not the main process ({main}) of {unit}, so the \
                  unit may run other programs. If a failover manager starts the server, use `pause` or a \
-                 partition instead. Otherwise, give the server its own unit with `Restart=always`, and use \
+                 partition instead. Otherwise, give the server its own unit, and use \
                  `exec` in wrapper scripts"
             ));
         }
-        let policy = property(machine, unit, "Restart").await?;
-        if !signals.iter().all(|signal| systemd_restarts(&policy, *signal)) {
-            return Err(format!(
-                "{unit} has `Restart={policy}`. Set `Restart=always` with `systemctl edit {unit}`"
-            ));
+        for (name, harmless, harm) in STOP_HAZARDS {
+            let value = property(machine, unit, name).await?;
+            if !harmless.contains(&value.as_str()) {
+                return Err(format!(
+                    "{unit} has `{name}={value}`, so {harm}. Change that, or use `pause` instead"
+                ));
+            }
         }
         Ok(Supervisor { unit: unit.clone(), machine: Arc::clone(&self.machine) })
     }
@@ -149,16 +165,41 @@ impl Supervisor {
         Ok(main.parse().ok().filter(|process| *process > 0))
     }
 
-    /// Signals all processes of the unit. systemd treats the exit as a crash and restarts the server.
+    /// Kills all processes of the unit, and cancels its automatic restart.
     ///
     /// # Errors
-    /// If the signal cannot be sent.
-    pub async fn signal(&self, signal: Signal) -> Result<(), String> {
-        // Otherwise our restarts count towards `StartLimitBurst`, at which systemd leaves the server down or
-        // performs its `StartLimitAction`, such as a reboot.
-        run(&*self.machine, &["systemctl", "reset-failed", &self.unit]).await?;
-        let option = format!("--signal={signal}");
-        run(&*self.machine, &["systemctl", "kill", &option, &self.unit]).await.map(drop)
+    /// If systemd refuses that.
+    pub async fn kill(&self) -> Result<(), String> {
+        // Our starts must not count towards `StartLimitBurst`, at which systemd leaves the server down or
+        // performs its `StartLimitAction`, such as a reboot. One shell sends the stop within `RestartSec`.
+        let script = format!(
+            "systemctl reset-failed \"$1\"; systemctl kill --signal=SIGKILL \"$1\" && \
+             systemctl stop --no-block {ALONE} \"$1\""
+        );
+        run(&*self.machine, &["sh", "-c", &script, "sh", &self.unit]).await.map(drop)
+    }
+
+    /// Begins to stop the unit as it is configured to.
+    ///
+    /// # Errors
+    /// If systemd refuses that.
+    pub async fn stop(&self) -> Result<(), String> {
+        run(&*self.machine, &["systemctl", "stop", "--no-block", ALONE, &self.unit]).await.map(drop)
+    }
+
+    /// Begins to start the unit, once its stop is complete.
+    ///
+    /// # Errors
+    /// If systemd refuses that.
+    pub async fn start(&self) -> Result<(), String> {
+        // It fails for a unit that systemd has unloaded, which has no counters either.
+        let _ = run(&*self.machine, &["systemctl", "reset-failed", &self.unit]).await;
+        run(&*self.machine, &["systemctl", "start", "--no-block", &self.unit]).await.map(drop)
+    }
+
+    /// The node agent's record of the stopped unit, from which the cleanup starts it.
+    pub fn record(&self) -> Vec<String> {
+        [&self.unit, "systemd", "", "", ""].map(String::from).into()
     }
 }
 
@@ -198,13 +239,6 @@ fn unit(groups: &str) -> Option<&str> {
     let paths = groups.lines().filter(of_systemd).filter_map(|line| line.split(':').nth(2));
     // The outermost one: a service may have child cgroups, including ours.
     paths.flat_map(|path| path.split('/')).find(|part| part.ends_with(".service"))
-}
-
-/// Whether systemd restarts a service after this signal.
-fn systemd_restarts(policy: &str, signal: Signal) -> bool {
-    // After SIGTERM the server may exit with status 0.
-    let killed = signal == Signal::SIGKILL;
-    policy == "always" || killed && ["on-failure", "on-abnormal", "on-abort"].contains(&policy)
 }
 
 #[cfg(test)]

@@ -53,7 +53,7 @@ impl Round {
 
 /// Makes rounds and keeps them.
 pub struct Rounds {
-    clock: Clock,
+    pub(super) clock: Clock,
     keepers: Arc<Vec<Keeper>>,
     /// The links between these nodes are always tested.
     database: Vec<Name>,

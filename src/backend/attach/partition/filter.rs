@@ -76,8 +76,10 @@ pub trait Filter: Send + Sync {
     /// Makes sure that the nodes can be cut off.
     ///
     /// # Errors
-    /// If one is not there, or reaches others on a way that the rules do not see.
-    async fn refresh(&mut self, keepers: &[Keeper]) -> Result<(), KeeperError>;
+    /// If one reaches others on a way that the rules do not see.
+    async fn refresh(&mut self, _: &[Keeper]) -> Result<(), KeeperError> {
+        Ok(())
+    }
 
     /// Looks for servers that were started again since the last look, which a cut may miss. If there
     /// are some, the [rules](Filter::rules) have changed.

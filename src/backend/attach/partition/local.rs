@@ -240,11 +240,6 @@ impl Filter for LocalFilter {
         has_changed
     }
 
-    async fn refresh(&mut self, keepers: &[Keeper]) -> Result<(), KeeperError> {
-        let plans: Vec<NodeSpec> = self.members.iter().map(|member| member.plan.clone()).collect();
-        find(&plans, &keepers[0]).await.map(std::mem::drop)
-    }
-
     /// A node that is not there is left as it was: it may come back.
     async fn follow(&mut self, keepers: &[Keeper]) -> Result<Vec<Restart>, KeeperError> {
         let keeper = &keepers[0];

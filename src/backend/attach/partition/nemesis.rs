@@ -232,6 +232,7 @@ impl AttachedNemesis {
             ports: &self.rounds.ports(),
             probes: probes.as_ref(),
             impaired: &self.rounds.impaired_since(since - verify::BEFORE),
+            down: &self.rounds.down_since(since),
         };
         Ok((doubts(&seen), healed(&seen)))
     }

@@ -63,9 +63,17 @@ impl Relocation {
         Relocation { firewall: Arc::clone(firewall), observers: OnceLock::new() }
     }
 
-    /// Notes that a node's links may be down until its [`Arrival`].
+    /// Notes that a node's links may be down until it [arrives](Relocation::arrive), or until its [`Arrival`].
     pub fn depart(&self, node: &Name) {
         self.observers.get().inspect(|it| it.rounds.begin_outage(node));
+    }
+
+    /// Applies the rules to a node that runs again in the same network namespace.
+    pub async fn arrive(&self, node: &Name) -> Result<(), KeeperError> {
+        let Some(Observers { rounds, .. }) = self.observers.get() else { return Ok(()) };
+        crate::attach::follow(&self.firewall, rounds, rounds.clock).await?;
+        rounds.end_outage(node);
+        Ok(())
     }
 
     pub async fn begin(&self) -> Relocating<'_> {

@@ -18,7 +18,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use splitbrain_checkers::history::Time;
+use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::Link;
 use splitbrain_faults::kinds::partition::ruleset::{Ruleset, reversed};
 use splitbrain_faults::kinds::partition::verify::{Circumstances, Course};
@@ -46,6 +46,8 @@ pub struct Observation<'a> {
     pub probes: Option<&'a ProbeLog>,
     /// The links that a link fault affected in that time.
     pub impaired: &'a BTreeSet<Link>,
+    /// The nodes that a fault had paused or stopped in that time.
+    pub down: &'a [Name],
 }
 
 /// The reasons why a ruleset is not verified.
@@ -86,9 +88,10 @@ pub fn doubts(seen: &Observation) -> Vec<String> {
     doubts
 }
 
-/// Whether the probes show that a link fault kept the link's packets from its rule.
+/// Whether the sender was down, or the probes show that a link fault kept the link's packets from its rule.
 fn is_masked(seen: &Observation, link: &Link) -> bool {
-    let Some(probes) = seen.probes.filter(|_| seen.impaired.contains(link)) else { return false };
+    let probes = seen.probes.filter(|_| seen.impaired.contains(link));
+    let Some(probes) = probes else { return seen.down.contains(&link.from) };
     let mut streams = probes.iter().filter(|(stream, _)| stream.link == *link);
     streams.all(|(_, probes)| verify::is_silent(&seen.course, probes))
 }
@@ -155,7 +158,6 @@ pub fn unimpaired(cut: &Cut, impaired: &BTreeSet<Link>) -> Cut {
 
 #[cfg(test)]
 mod tests {
-    use splitbrain_checkers::history::Name;
     use splitbrain_checkers::partition::{Partition, Proof};
     use splitbrain_faults::kinds::partition::ruleset::{Block, Mode};
     use splitbrain_sandbox::{Family, Probe, Stream};
@@ -177,6 +179,7 @@ mod tests {
         mode: Mode,
         ports: BTreeSet<u16>,
         impaired: BTreeSet<Link>,
+        down: Vec<Name>,
     }
 
     impl Scene {
@@ -206,6 +209,7 @@ mod tests {
                 mode: Mode::Drop,
                 ports: BTreeSet::new(),
                 impaired: BTreeSet::new(),
+                down: Vec::new(),
             }
         }
 
@@ -227,6 +231,7 @@ mod tests {
                 ports: &self.rounds[0].reached.keys().map(|link| (link.clone(), 80)).collect(),
                 probes: self.probes.as_ref(),
                 impaired: &self.impaired,
+                down: &self.down,
             };
             let dropped = self.dropped.iter().map(|(link, packets)| (link, *packets));
             seen.course.partition(healed(&seen), dropped, doubts(&seen))
@@ -284,6 +289,15 @@ mod tests {
         assert_eq!(scene.judge().proof, Proof::Confirmed);
         scene.dropped.remove(&link("n1", "n3"));
         assert_eq!(scene.reason(), "the firewall rule for n1 -> n3 is missing");
+    }
+
+    #[test]
+    fn a_stopped_node_need_not_send_anything() {
+        let mut scene = Scene { down: vec!["n3".into()], ..Scene::new() };
+        scene.dropped.insert(link("n3", "n1"), 0);
+        assert_eq!(scene.judge().proof, Proof::Confirmed);
+        scene.dropped.insert(link("n2", "n1"), 0);
+        assert_eq!(scene.reason(), "the firewall rule for n2 -> n1 dropped no packets");
     }
 
     #[test]

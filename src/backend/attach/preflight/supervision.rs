@@ -1,7 +1,6 @@
 //! Which nodes a plan may kill or stop, and whether they would be restarted. Changes nothing.
 
 use futures::future::try_join_all;
-use nix::sys::signal::Signal;
 use splitbrain_checkers::history::Name;
 use splitbrain_faults::{FaultSpec, RecoveredBy};
 use splitbrain_spec::{NodeSpec, Note, RunSpec, Topology};
@@ -65,7 +64,7 @@ pub(crate) async fn units(plan: &RunSpec) -> Result<Vec<Option<Supervisor>>, Vec
     let machines: Result<Vec<_>, _> = open_machines(target).await.into_iter().collect();
     // The run reports a machine that cannot be reached.
     let Ok(machines) = machines else { return none };
-    supervisor::find_all(target, &machines, |node| signals(plan, node)).await
+    supervisor::find_all(target, &machines, |node| is_signalled(plan, node)).await
 }
 
 /// One reason for each node that the plan may signal but that would not be restarted.
@@ -121,19 +120,14 @@ pub async fn check_supervision(plan: &RunSpec) -> Result<Vec<String>, String> {
 }
 
 fn is_signalled(plan: &RunSpec, node: &NodeSpec) -> bool {
-    !signals(plan, node).is_empty()
-}
-
-/// The signals that the plan's faults may send to end a node.
-fn signals(plan: &RunSpec, node: &NodeSpec) -> Vec<Signal> {
     let topology = plan.target.nodes.topology();
-    plan.possible_faults().iter().filter_map(|fault| ends(fault, &node.name, &topology)).collect()
+    plan.possible_faults().iter().any(|fault| ends(fault, &node.name, &topology))
 }
 
-/// The signal by which a fault may end the processes of that node.
-fn ends(fault: &FaultSpec, node: &Name, topology: &Topology) -> Option<Signal> {
-    let RecoveredBy::Supervisor(signal) = fault.kind()?.recovered_by() else { return None };
-    fault.may_select(node, topology).then_some(signal)
+/// Whether a fault may end the processes of that node.
+fn ends(fault: &FaultSpec, node: &Name, topology: &Topology) -> bool {
+    fault.kind().is_some_and(|it| matches!(it.recovered_by(), RecoveredBy::Supervisor(_)))
+        && fault.may_select(node, topology)
 }
 
 #[cfg(test)]
@@ -146,7 +140,7 @@ mod tests {
     fn a_random_kill_may_hit_every_database_node_until_it_is_drawn() {
         let topology = Topology::of_services("db* db* db* worker");
         let victims = |fault: &FaultSpec| {
-            let is_hit = |node: &&Name| ends(fault, node, &topology).is_some();
+            let is_hit = |node: &&Name| ends(fault, node, &topology);
             Vec::from_iter(topology.all().iter().filter(is_hit).cloned())
         };
         let database = topology.database();

@@ -37,7 +37,9 @@ impl Machine for FakeHost {
             ["cat", _, "/proc/8/cmdline"] => "python3\0/usr/bin/patroni\0db.yml\0".into(),
             ["cat", _, path] if path.ends_with("/cmdline") => "cron\0".into(),
             ["systemctl", "show", _, "--property=MainPID", _] => self.main.to_string(),
-            ["systemctl", "show", _, "--property=Restart", _] => "always".into(),
+            ["systemctl", "show", _, "--property=BoundBy", _] => String::new(),
+            ["systemctl", "show", _, "--property=Transient", "run-1.service"] => "yes".into(),
+            ["systemctl", "show", ..] => "no".into(),
             _ => panic!("unexpected command {command:?}"),
         };
         Ok(Output { status: 0, stdout: text.into(), stderr: Vec::new() })
@@ -48,12 +50,8 @@ fn host(name: &'static str, units: [&'static str; 4], main: u32) -> Arc<dyn Mach
     Arc::new(FakeHost { name, units, main })
 }
 
-/// The supervisor of n2, if it may receive the signal.
-async fn of_n2(
-    site: Site,
-    machines: &[Arc<dyn Machine>],
-    signal: Signal,
-) -> Result<String, String> {
+/// The supervisor of n2, if it may be stopped.
+async fn of_n2(site: Site, machines: &[Arc<dyn Machine>]) -> Result<String, String> {
     let node = |n: u16| {
         NodeSpec::database(
             format!("n{n}").into(),
@@ -64,41 +62,40 @@ async fn of_n2(
     };
     let (nodes, clients) = ((1..=3).map(node).collect(), Clients::Outside);
     let target = TargetSpec { nodes, clients, ..sample::of_three_nodes().target };
-    let signals = |node: &NodeSpec| if &*node.name == "n2" { vec![signal] } else { Vec::new() };
-    let found = find_all(&target, machines, signals).await.map_err(|errors| errors.join("\n"))?;
+    let found = find_all(&target, machines, |node| &*node.name == "n2").await;
+    let found = found.map_err(|errors| errors.join("\n"))?;
     assert!(found[0].is_none() && found[2].is_none());
-    Ok(found[1].as_ref().expect("n2 has signals").to_string())
+    Ok(found[1].as_ref().expect("n2 may be stopped").to_string())
 }
 
 const LOCAL: Site = Site::Local { process: None };
 
 #[tokio::test]
-async fn a_unit_is_signalled_only_if_it_belongs_to_the_node_alone() {
-    for signal in [Signal::SIGKILL, Signal::SIGTERM] {
-        let found = of_n2(LOCAL, &[host("h", ["a", "b", "a", "ci"], 102)], signal).await;
-        assert_eq!(found.as_deref(), Ok("systemd unit b.service"));
-        for (units, main, reason) in [
-            (["a", "b", "b", "ci"], 102, "n2: b.service also runs n3."),
-            (["a", "ci", "c", "ci"], 102, "n2: ci.service also runs splitbrain."),
-            (["a", "cron", "c", "ci"], 7, "is not the main process (7) of cron.service"),
-            (["a", "b", "c", "ci"], 0, "is not the main process (0) of b.service"),
-        ] {
-            let error = of_n2(LOCAL, &[host("h", units, main)], signal).await.unwrap_err();
-            assert!(error.contains(reason), "{error}");
-        }
+async fn a_unit_is_stopped_only_if_it_belongs_to_the_node_alone_and_can_be_started_again() {
+    let found = of_n2(LOCAL, &[host("h", ["a", "b", "a", "ci"], 102)]).await;
+    assert_eq!(found.as_deref(), Ok("systemd unit b.service"));
+    for (units, main, reason) in [
+        (["a", "b", "b", "ci"], 102, "n2: b.service also runs n3."),
+        (["a", "ci", "c", "ci"], 102, "n2: ci.service also runs splitbrain."),
+        (["a", "cron", "c", "ci"], 7, "is not the main process (7) of cron.service"),
+        (["a", "b", "c", "ci"], 0, "is not the main process (0) of b.service"),
+        (["a", "run-1", "c", "ci"], 102, "has `Transient=yes`"),
+    ] {
+        let error = of_n2(LOCAL, &[host("h", units, main)]).await.unwrap_err();
+        assert!(error.contains(reason), "{error}");
     }
 }
 
 #[tokio::test]
 async fn the_main_process_may_be_the_patroni_of_the_server() {
-    let found = of_n2(LOCAL, &[host("h", ["a", "b", "c", "ci"], 8)], Signal::SIGKILL).await;
+    let found = of_n2(LOCAL, &[host("h", ["a", "b", "c", "ci"], 8)]).await;
     assert_eq!(found.as_deref(), Ok("systemd unit b.service"));
 }
 
 #[tokio::test]
 async fn units_of_the_same_name_on_different_hosts_are_not_shared() {
     let hosts = ["h1", "h2", "h3"].map(|name| host(name, ["db", "db", "db", "ssh"], 102));
-    let found = of_n2(LOCAL, &hosts, Signal::SIGKILL).await;
+    let found = of_n2(LOCAL, &hosts).await;
     assert_eq!(found.as_deref(), Ok("systemd unit db.service"));
 }
 
@@ -111,19 +108,5 @@ fn a_service_is_known_by_the_group_of_its_process() {
         ("4:memory:/a.service\n0::/user.slice/user-0.slice/session-1.scope\n", None),
     ] {
         assert_eq!(unit(groups), expected, "{groups}");
-    }
-}
-
-#[test]
-fn nobody_is_ended_who_would_stay_down() {
-    use Signal::{SIGKILL, SIGTERM};
-    for (policy, killed, asked) in [
-        ("always", true, true),
-        ("on-failure", true, false),
-        ("on-success", false, false),
-        ("no", false, false),
-    ] {
-        let restarts = |signal| systemd_restarts(policy, signal);
-        assert_eq!((restarts(SIGKILL), restarts(SIGTERM)), (killed, asked), "{policy}");
     }
 }
