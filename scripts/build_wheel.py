@@ -13,7 +13,10 @@ import sys
 import zipfile
 from pathlib import Path
 
+import notices
+
 LICENCES = ["LICENSE", "LICENSE-APACHE", "LICENSE-MIT", "src/report/page/vendor/uPlot.LICENSE"]
+NOTICES = "THIRD-PARTY-NOTICES"
 # A static program runs with either C library.
 PLATFORMS = [f"{name}_{platform.machine()}" for name in ("manylinux_2_17", "musllinux_1_1")]
 
@@ -34,13 +37,15 @@ def build(program: Path, version: str, packages: Path) -> Path:
     info, script = f"splitbrain-{version}.dist-info", f"splitbrain-{version}.data/scripts/splitbrain"
     files = {script: program.read_bytes()}
     files |= {f"{info}/licenses/{it}": Path(it).read_bytes() for it in LICENCES}
+    crates = notices.crates()
+    files[f"{info}/licenses/{NOTICES}"] = notices.notices(crates).encode()
     files[f"{info}/METADATA"] = headers(
         ("Metadata-Version", "2.4"),
         ("Name", "splitbrain"),
         ("Version", version),
         ("Summary", "Jepsen-style fault injection for distributed databases"),
-        ("License-Expression", "MIT OR Apache-2.0"),
-        *(("License-File", it) for it in LICENCES),
+        ("License-Expression", notices.expression(crates)),
+        *(("License-File", it) for it in [*LICENCES, NOTICES]),
     )
     files[f"{info}/WHEEL"] = headers(
         ("Wheel-Version", "1.0"),
