@@ -407,4 +407,13 @@ mod tests {
         let retired = Vec::from_iter((1..20).filter(|_| keys.update(0) > 0 && keys.retire(0)));
         assert_eq!((retired, keys.all().len()), (vec![3, 6], 4));
     }
+
+    #[test]
+    fn only_a_sample_of_the_unwritten_keys_is_left_for_the_final_reads() {
+        let mut keys = Keys::new("k", 1_000, Some(1), None);
+        keys.update(500);
+        keys.update(999);
+        keys.retire(999);
+        assert_eq!(keys.written(2), ["k1", "k2", "k501", "k1000"].map(Name::from));
+    }
 }

@@ -42,6 +42,7 @@ mod explain;
 mod external;
 mod fail_fast;
 mod faults;
+mod first_guesses;
 mod hunt;
 mod images;
 mod init;

@@ -118,9 +118,12 @@ impl Recorder {
 
     /// A driver's error as it may be stored.
     pub(crate) fn mask_error(&self, error: &str) -> String {
-        let masked =
-            self.secrets.get().map_or_else(|| error.into(), |secrets| mask_error(secrets, error));
-        // Shortening comes second, because it could leave a part of a secret.
+        self.secrets.get().map_or_else(|| error.into(), |secrets| mask_error(secrets, error))
+    }
+
+    /// Shortening comes second, because it could leave a part of a secret.
+    fn stored_error(&self, error: &str) -> String {
+        let masked = self.mask_error(error);
         if masked.len() > LONGEST_ERROR { abbreviate::message(&masked).into() } else { masked }
     }
 
@@ -163,7 +166,7 @@ impl Recorder {
             key: entry.key,
             value: entry.value,
             intended: entry.intended,
-            error: entry.error.map(|error| self.mask_error(&error).into()),
+            error: entry.error.map(|error| self.stored_error(&error).into()),
         };
         write_content(&event, &mut content);
         let mut inner = self
