@@ -46,7 +46,7 @@ pub use measure::cost::{Choice, Cost, Step, Wait};
 pub use measure::isolation::{Isolation, Level};
 pub use measure::overlaps::Overlaps;
 pub use measure::regions::{Region, distances, regions};
-pub use measure::sparkline::{Course, Shares};
+pub use measure::sparkline::{Course, Shares, course};
 pub use measure::stale::stale;
 pub use measure::visibility::{AFTER, Spread, spread};
 pub use run_data::*;

@@ -75,6 +75,7 @@ fn an_error_in_the_file_is_shown_before_any_fault() {
         ("a.py", "\ndef generate(:", &["cannot load a.py", "line 2", "SyntaxError"][..]),
         ("a.mjs", "\nexport const generate = ;", &["a.mjs:2", "SyntaxError"]),
         ("a.mjs", "\nimport 'no-such-package'", &["a.mjs:2", "no-such-package"]),
+        ("a.ts", "import { Options } from './lib'", &["install it and add"]),
         ("a.mjs", "function generate() {}", &["exports no function `generate`"]),
         ("a.py", "def genrate(): pass", &["no function `generate`, only `genrate`"]),
         ("a.py", "def generate(db, key): db.get()", &["no `connect`"]),

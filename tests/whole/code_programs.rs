@@ -1,10 +1,13 @@
 //! The loops that `init go` and `init java` write, with clients whose store is the files in `$SHARED`.
 
+use std::process::Command;
+
 use splitbrain_targets::tools;
 
 use crate::scene::{Scene, text};
 use crate::shared::tier;
 use crate::shell::{expect, workload};
+use crate::support::splitbrain;
 
 struct Language {
     compiler: &'static str,
@@ -70,6 +73,8 @@ public class Client {
     try (var file = new FileWriter(path(key), true)) { file.write(System.getenv("MARKS").repeat(amount)); }
   }
   public Future<Long> read(String key) { return CompletableFuture.completedFuture(path(key).length()); }
+  public long read(String key, java.time.Duration timeout) { return -1; }
+  public long add(String key) { return -1; }
   public int claim(String key, String name) { return 0; }
   public boolean book(String row, long seat) throws Exception { return path(row).createNewFile() || seat > 0; }
   public List<Seat> bookedSeats() { return path("front").exists() ? List.of(new Seat(4711)) : List.of(); }
@@ -106,4 +111,26 @@ fn the_methods_of_a_go_client_get_true_verdicts() {
 #[test]
 fn the_methods_of_a_java_client_get_true_verdicts() {
     verify(&JAVA);
+}
+
+#[test]
+fn the_files_of_init_go_leave_the_users_own_program_buildable() {
+    if tools::find("go").is_none() {
+        return tier::skip("go is not installed");
+    }
+    let scene = Scene::new();
+    scene.file("go.mod", "module shop\n\ngo 1.18\n");
+    scene.file("main.go", "package main\n\nfunc main() {}\n");
+    assert!(
+        splitbrain()
+            .args(["init", "go"])
+            .current_dir(scene.path())
+            .output()
+            .unwrap()
+            .status
+            .success()
+    );
+    let listed =
+        Command::new("go").args(["list", "-f", "{{.GoFiles}}"]).current_dir(scene.path()).output();
+    assert_eq!(String::from_utf8(listed.unwrap().stdout).unwrap(), "[main.go]\n");
 }

@@ -81,6 +81,14 @@ fn an_ordinary_user_shows_a_stale_read_as_in_the_manual() {
     tab.wait_for("#series", "Stale read: ");
     tab.wait_for("#availability", &format!("Writes fail at {follower}"));
     tab.wait_for(&format!("[data-rate='{follower} reads']"), "100%");
+    // Reconnecting another node leaves this one isolated.
+    let other = ["n1", "n2", "n3"].into_iter().find(|it| *it != leader && *it != follower).unwrap();
+    let faults = "document.querySelectorAll('#faults li').length";
+    choose(tab, other, "Isolate");
+    eventually("the second partition", || tab.evaluate(faults) == 2);
+    choose(tab, other, "Reconnect");
+    eventually("its heal", || tab.evaluate(faults) == 1);
+    tab.wait_for("#faults", &follower);
     tab.click("#heal-all", "");
     operate_until(tab, "read", &follower, &format!("x → {new} ok"));
     let loads = "performance.getEntriesByType('resource').map((it) => it.name)";

@@ -2,8 +2,7 @@
 
 use regex_lite::Regex;
 use serde_json::Value;
-use splitbrain_analysis::RunData;
-use splitbrain_analysis::measure::sparkline::course;
+use splitbrain_analysis::{RunData, course};
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::Time;
 
@@ -94,7 +93,7 @@ fn availability_chart(run: &RunData, truth: &Truth) -> Vec<String> {
             let is_stopped = [Condition::Paused, Condition::Down]
                 .contains(&truth.condition(position(node), middle));
             let has_own_success = truth.successes().any(|(it, _)| {
-                it.node.as_ref() == Some(node)
+                it.node.as_deref() == Some(&**node)
                     && (window.began..window.heal_commanded).contains(&it.invoke)
                     && it.complete < Some(window.heal_commanded)
             });
