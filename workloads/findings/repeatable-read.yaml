@@ -11,7 +11,7 @@ adapt: true
 keys: 5
 writes-per-key: 32
 clients: 5
-rate: 50/s
+rate: 8/s                             # at serializable, more would only deadlock
 phases:
   - healthy: 8s
   - settle: 3s

@@ -11,7 +11,7 @@ phases:
   - healthy: 2s
   - repeat: 6
     phases:
-      - { power-cut: follower, keep: 50%, when: { file: "log.*", call: fsync, at: before }, after: 100ms, for: 2s }
+      - { power-cut: follower, keep: 80%, when: { file: "log.*", call: fsync, at: before }, after: 100ms, for: 2s }
       - healthy: 6s
   - settle: 20s
 check: [durable]

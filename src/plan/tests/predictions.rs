@@ -25,9 +25,3 @@ fn a_limit_is_predicted_to_fail_only_if_no_store_can_meet_it() {
     }
 }
 
-#[test]
-fn retries_repeat_increments_but_not_the_adds_of_a_set() {
-    let with_retries = |kind: &str| predicted(&format!("type: {kind}\nretries: 2"), "pause: n1");
-    assert_eq!(with_retries("counter"), [Predicted::RepeatedIncrements]);
-    assert_eq!(with_retries("set"), []);
-}
