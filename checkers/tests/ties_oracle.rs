@@ -278,6 +278,24 @@ fn the_search_for_an_order_is_linear_in_the_length_of_the_history() {
 }
 
 #[test]
+fn a_long_correct_history_of_a_counter_is_valid() {
+    let random = &mut ChaCha8Rng::seed_from_u64(3);
+    let mut calls = generate(Object::Counter, (8, 3_000), false, random);
+    // The generator adds 1, 2, 3, ..., for which the counter needs a search.
+    let mut counts = [0; KEYS];
+    for call in &mut calls {
+        call.update = call.update.map(|_| 1);
+        counts[call.key] += call.update.unwrap_or(0);
+        call.value = json!(call.update.unwrap_or(counts[call.key]));
+    }
+    round(&mut calls, 50);
+    assert_eq!(
+        check("counter", &Layout::Rows.read(Object::Counter, &calls, random)),
+        Validity::Valid
+    );
+}
+
+#[test]
 fn a_long_history_is_invalid_if_one_tie_has_no_valid_order() {
     let random = &mut ChaCha8Rng::seed_from_u64(2);
     let mut calls = generate(Object::Register, (8, 300), false, random);

@@ -16,6 +16,7 @@
 mod explain;
 mod layout;
 mod orders;
+mod past;
 mod windows;
 
 use std::borrow::Cow;

@@ -6,12 +6,11 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use rustc_hash::FxHashMap;
-
 use super::layout::{Ties, Transition};
+use super::past::{Context, Past};
 use super::{Decision, Search};
 use crate::finding::Finding;
-use crate::history::{History, Name, Operation, Value};
+use crate::history::History;
 use crate::limits::Budget;
 
 /// The transitions that two neighbouring windows share: at least so many, and so many times the usual tie.
@@ -23,7 +22,7 @@ const FEWEST_WINDOWS: usize = 4;
 const STEPS_PER_WINDOW: u64 = 200_000;
 /// How often the operations of a counterexample are removed from a window that is invalid in every order.
 const MOST_REMOVALS: usize = 24;
-/// After so many windows in a row without an order, the model probably depends on the whole past, as a counter does.
+/// After so many windows in a row without an order, the model probably depends on more of the past, as a watch does.
 const MOST_FAILURES: usize = 8;
 
 type Check<'c> = &'c dyn Fn(&History) -> Finding;
@@ -39,7 +38,7 @@ pub(super) fn presort<'h>(
     if total < FEWEST_WINDOWS * LENGTH * overlap {
         return None;
     }
-    let writers = Writers::of(history);
+    let past = Past::of(history);
     let mut transitions = ties.transitions.clone();
     let mut failures = 0;
     for start in (0..total).step_by((LENGTH - 1) * overlap) {
@@ -47,7 +46,7 @@ pub(super) fn presort<'h>(
             |position: usize| &ties.ranges[ties.transitions[position.min(total - 1)].tie];
         let range: Range<usize> = whole_tie(start).start..whole_tie(start + LENGTH * overlap).end;
         let own = &mut transitions[range];
-        let window = Window::around(history, own, &writers);
+        let window = Window::around(history, own, &past);
         failures = if window.sort(own, check, budget).is_some() { 0 } else { failures + 1 };
         if failures == MOST_FAILURES || budget.is_over() {
             break;
@@ -56,48 +55,27 @@ pub(super) fn presort<'h>(
     Some(Ties::new(history, transitions))
 }
 
-/// The positions of the operations that write each value of each key, in ascending order.
-struct Writers<'h>(FxHashMap<(Option<&'h Name>, &'h Value), Vec<usize>>);
-
-impl<'h> Writers<'h> {
-    fn of(history: &'h History) -> Writers<'h> {
-        let mut all: FxHashMap<_, Vec<usize>> = FxHashMap::default();
-        for (position, operation) in history.operations.iter().enumerate() {
-            if let Some(value) = operation.written() {
-                all.entry((operation.key.as_ref(), value)).or_default().push(position);
-            }
-        }
-        Writers(all)
-    }
-
-    /// The nearest writes before and after an operation of the value that it read.
-    fn seen_by(&self, operation: &'h Operation, position: usize) -> &[usize] {
-        let found = self.0.get(&(operation.key.as_ref(), &operation.output));
-        let all = found.filter(|_| operation.written().is_none()).map_or(&[][..], Vec::as_slice);
-        let next = all.partition_point(|it| *it < position);
-        &all[next.saturating_sub(1)..all.len().min(next + 1)]
-    }
-}
-
 /// The operations around some ties.
 struct Window<'h> {
     whole: &'h History,
     /// In the whole history, in ascending order.
     positions: Vec<usize>,
+    context: Context<'h>,
 }
 
 impl<'h> Window<'h> {
-    fn around(whole: &'h History, transitions: &[Transition], writers: &Writers<'h>) -> Window<'h> {
+    fn around(whole: &'h History, transitions: &[Transition], past: &Past<'h>) -> Window<'h> {
         let begun = transitions.iter().map(|it| it.begun);
         let (first, last) = (begun.clone().min().unwrap_or(0), begun.max().unwrap_or(0));
         let own = Vec::from_iter((first..=last).chain(transitions.iter().map(|it| it.ended)));
-        let seen = own.iter().flat_map(|it| writers.seen_by(&whole.operations[*it], *it));
-        let positions = BTreeSet::from_iter(own.iter().chain(seen).copied());
-        Window { whole, positions: Vec::from_iter(positions) }
+        let context = past.context(&own);
+        let positions = BTreeSet::from_iter(own.iter().chain(&context.positions).copied());
+        Window { whole, positions: Vec::from_iter(positions), context }
     }
 
     fn history(&self) -> History {
-        let operations = self.positions.iter().map(|it| self.whole.operations[*it].clone());
+        let operations =
+            self.positions.iter().map(|it| self.context.rebased(&self.whole.operations[*it]));
         History { operations: operations.collect(), nemesis: Vec::new(), end: self.whole.end }
     }
 
