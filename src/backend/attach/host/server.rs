@@ -257,10 +257,16 @@ async fn has_ended(supervisor: &Supervisor, within: Duration) -> bool {
 #[async_trait]
 impl Server for AttachedServer {
     async fn freeze(&self) -> io::Result<()> {
+        if self.down().is_some() {
+            return Ok(());
+        }
         self.pause().await.map_err(io::Error::other)
     }
 
     async fn thaw(&self) -> io::Result<()> {
+        if self.down().is_some() {
+            return Ok(());
+        }
         let name = &self.place.node.name;
         self.place.keeper().go_on(name).await.map_err(io::Error::other)?;
         self.place.relocation.arrive(name).await.map_err(io::Error::other)
