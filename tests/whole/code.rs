@@ -357,7 +357,9 @@ fn an_allowed_loss_allows_nothing_else() {
     let queue = "def enqueue(_, key, item):\n call = next(calls)\n \
         with stored(key) as items: items.extend([item] * {6: 0, 8: 2}.get(call, 1))\n\
         def dequeue(_, key):\n with stored(key) as items: return items.pop(0) if items else None";
-    let (registers, sets) = ("type: register\ncheck: [durable]", "type: set\nkeys: 1");
+    let registers = "type: register\ncheck: [durable]";
+    // Of a few removes, each may be undone by a later add.
+    let sets = "type: set\nkeys: 1\noperations: { add: 3, remove: 2, read: 1 }";
     for (source, fields, code, text) in [
         (&*register("987654"), format!("{registers}\nloses: true"), 1, "of unwritten values"),
         (&register("'4#?!'"), format!("{registers}\nexpect: [lost<5]"), 1, "damaged value"),

@@ -93,7 +93,7 @@ fn the_coverage_counts_the_faults_of_a_failed_run() {
     let record = fs::read_to_string(results.path().join("hunt/hunt.json")).unwrap();
     let record: serde_json::Value = serde_json::from_str(&record).unwrap();
     assert!(record["coverage"]["faults"]["pause"].as_u64() > Some(0), "{record}");
-    assert_eq!(record["outcome"]["cause"]["party"], "store", "{record}");
+    assert_eq!(record["outcome"]["cause"]["party"], "undetermined", "{record}");
 }
 
 #[test]

@@ -24,4 +24,3 @@ fn a_limit_is_predicted_to_fail_only_if_no_store_can_meet_it() {
         assert_eq!(predicted(&format!("type: register\nexpect: ['{limit}']"), fault), expected);
     }
 }
-

@@ -68,9 +68,8 @@ pub(super) fn of_decision(case: &Case<'_>, decision: &Decision) -> (String, Stri
         },
         Ground::NoOtherSuspect => (format!("{system}, as configured"), observed, store_step(case)),
         Ground::Open(suspects) => {
-            let mut parties = Vec::from_iter(suspects.iter().map(|it| suspect(run, *it)));
-            parties.push(system.into());
-            let mut text = format!("Undetermined: {}.", parties.join(" or "));
+            let parties = Vec::from_iter(suspects.iter().map(|it| suspect(run, *it)));
+            let mut text = format!("Undetermined: {} or {system}.", parties.join(", "));
             text.extend(observed.iter().map(|it| format!(" {}", sentence(it))));
             text.extend(case.documented.map(|it| format!(" {}.", setting::behaviour(run, it))));
             return (
