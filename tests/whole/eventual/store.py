@@ -48,6 +48,8 @@ def receive() -> None:
             if not key:
                 for known, values in versions.items():
                     send(peer, known, *max(values.items()))
+                    # A burst would overflow the receiver's buffer.
+                    time.sleep(0.003)
             elif value is None:
                 pending.pop((peer, key, stamp), None)
             else:
