@@ -14,7 +14,16 @@ from functools import cache, partial
 from itertools import product
 from pathlib import Path
 
-from histories import EVENT_FORMATS, ORDERS, ROW_FORMATS, TICKS, Row, arranged, simulate, with_anomaly
+from histories import (
+    EVENT_FORMATS,
+    ORDERS,
+    ROW_FORMATS,
+    TICKS,
+    Row,
+    arranged,
+    simulate,
+    with_anomaly,
+)
 from objects import FLAGS, OBJECTS, Object
 
 FACTOR = 10

@@ -41,6 +41,8 @@ pub(super) struct Evidence<'e> {
     pub precedes_faults: bool,
     /// Whether the run checked the store's data, and only the command failed.
     pub is_store_correct: bool,
+    /// Whether the servers are a database with a recipe or a driver of its own, and not the user's program.
+    pub is_known_store: bool,
     /// `None` before `splitbrain explain`.
     pub results: Option<&'e Results>,
 }
@@ -123,7 +125,12 @@ pub(super) fn decide(evidence: &Evidence<'_>) -> Decision {
     let has_server_failed = matches!(evidence.fact, Some(Fact::ServerExited { .. }));
     match evidence.failed {
         Failed::Command if has_server_failed => {}
-        Failed::Command if open.is_empty() && needs_no_fault => {
+        // The user's own store may have a bug that needs no fault, and a correct test finds it.
+        Failed::Command
+            if open.is_empty()
+                && needs_no_fault
+                && (evidence.is_known_store || evidence.is_store_correct) =>
+        {
             return probable(Party::Test, Ground::CommandAlone);
         }
         Failed::Command

@@ -152,6 +152,7 @@ impl<'r> Case<'r> {
             is_store_correct: !data_checks.is_empty()
                 && data_checks.iter().all(|it| it.validity.is_valid())
                 && failures.all(|it| it.role() == Some(Role::Command)),
+            is_known_store: is_known_store(&run.plan),
             results: self.results.as_ref(),
         }
     }

@@ -165,6 +165,10 @@ fn a_command_is_the_test_itself_if_it_needs_no_fault_to_fail() {
     // Without checks of its own, nothing shows that the store was correct.
     let mut run = run(6000);
     run.findings.retain(|it| it.role() == Role::Command);
+    let mut own_store = run.clone();
+    own_store.plan.target.driver = Some("external".into());
+    own_store.plan.request.target = "store.yaml".into();
+    assert_eq!(party(&explained(own_store, &[], |_| false)), Party::Undetermined);
     assert_eq!(party(&explained(run, &[], needs_fault)), Party::Undetermined);
 }
 

@@ -82,7 +82,7 @@ function drawLane(plot, rows) {
  * @param {number} time
  */
 function openNearest(row, time) {
-  const views = violationViews({ kind: "", showsAll: false })
+  const views = violationViews({ kind: "", showsAll: false, node: "" })
     .filter(({ violation }) => (violation.node ?? NO_SINGLE_NODE) === row)
     .sort((a, b) => Math.abs(a.violation.time / 1e9 - time) - Math.abs(b.violation.time / 1e9 - time));
   if (views.length > 0) location.hash = addressOf(views[0]);
