@@ -234,7 +234,7 @@ b,write,3,,,,50,
         let write = r#"{"op":"write","value":1,"start":1,"end":2}"#;
         for (other, expected) in [
             (r#"{"op":"read","value":1,"start":3}"#, "no return time"),
-            (r#"{"op":"read","value":1,"start":4,"end":3}"#, "is before `Call`"),
+            (r#"{"op":"read","value":1,"start":4,"end":3}"#, "is before `start`"),
             (r#"{"process":0,"type":"invoke","f":"read","time":3}"#, "others are events"),
         ] {
             let problems = read_text(&format!("{write}\n{other}\n")).problems;

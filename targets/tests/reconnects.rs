@@ -52,16 +52,11 @@ macro_rules! reconnect {
 
 reconnect! {
     cassandra: "cassandra",
-    dns: "dns",
     http: "etcd",
     kafka: "kafka",
     memcached: "memcached",
-    mongodb: "ferretdb",
     mysql: "mariadb",
     nats: "nats",
-    olric: "olric",
-    postgres: "postgres",
     redis: "redis",
-    redis_sentinel: "redis-sentinel",
     zookeeper: "zookeeper",
 }
