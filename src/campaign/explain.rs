@@ -8,7 +8,7 @@ use splitbrain_analysis::explain::cause::candidates;
 use splitbrain_analysis::explain::cause::controls::Results;
 use splitbrain_analysis::{Outcome, RunData, Source, Status};
 use splitbrain_plan::Planner;
-use splitbrain_spec::control::{Candidates, Experiments, Observation, Trial};
+use splitbrain_spec::control::{Experiments, Observation, Trial};
 use splitbrain_spec::workload::expect;
 use splitbrain_spec::{Control, RunSpec, fail_fast};
 use splitbrain_store::command::CommandStatus;
@@ -44,19 +44,23 @@ impl<'a> Investigation<'a> {
         data: &RunData,
     ) -> io::Result<Option<Investigation<'a>>> {
         let failures = Failure::of_workload(&data.outcome, folder, &data.plan)?;
-        let (Some(candidates), Some(failure)) = (candidates(data), failures.into_iter().next())
+        let (Some(mut candidates), Some(failure)) = (candidates(data), failures.into_iter().next())
         else {
             return Ok(None);
         };
-        let settings = match plan.target.is_attached() {
-            true => Vec::new(),
-            false => planner.changed_settings(&plan).map_err(io::Error::other)?,
-        };
+        if !plan.target.is_attached() {
+            candidates.settings = planner.changed_settings(&plan).map_err(io::Error::other)?;
+            // A documented behaviour has its own remedy, whose words would not fit another change.
+            if candidates.remedy.is_none() && data.diagnosis.remedy.is_none() {
+                let declared = planner.declared_control(&plan).filter(|it| it.target.is_none());
+                candidates.remedy = declared.map(|it| it.changes);
+            }
+        }
         let reason = &data.outcome.reasons[0];
         let experiments = Experiments {
             symptom: reason.name.clone(),
             workload: data.plan.member.clone(),
-            candidates: Candidates { settings, ..candidates },
+            candidates,
             trials: Vec::new(),
         };
         let is_of_limit = reason.source == Source::Limit;

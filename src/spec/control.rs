@@ -6,6 +6,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use splitbrain_support::text;
 
+use crate::TargetRef;
+
 /// How a control run differs from its original.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -49,6 +51,14 @@ pub struct Assignments {
     pub version: Option<String>,
 }
 
+/// The `control` of a workload file or a bundle: the configuration in which the workload passes.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct DeclaredControl {
+    /// Another built-in target, which has only the settings of `changes`.
+    pub target: Option<TargetRef>,
+    pub changes: Assignments,
+}
+
 /// What can be changed in a failed run.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Candidates {
@@ -70,16 +80,6 @@ pub enum Observation {
     Unknown,
     /// It could not be planned.
     Inapplicable,
-}
-
-impl Experiments {
-    /// Whether the failure of this check recurred in a run without faults.
-    pub fn needs_no_fault(&self, check: &str) -> bool {
-        let is_proof = |it: &Trial| {
-            (&it.control, it.observation) == (&Control::NoFaults, Observation::Recurred)
-        };
-        self.symptom == check && self.trials.iter().any(is_proof)
-    }
 }
 
 /// One control run.
@@ -122,6 +122,16 @@ pub enum Predicted {
     LostWrites,
     TwoLockHolders,
     RepeatedIncrements,
+}
+
+impl Experiments {
+    /// Whether the failure of this check recurred in a run without faults.
+    pub fn needs_no_fault(&self, check: &str) -> bool {
+        let is_proof = |it: &Trial| {
+            (&it.control, it.observation) == (&Control::NoFaults, Observation::Recurred)
+        };
+        self.symptom == check && self.trials.iter().any(is_proof)
+    }
 }
 
 impl Candidates {

@@ -48,7 +48,7 @@ pub use cluster::{LogErrors, NO_DRIVER, TargetSpec};
 pub use control::Control;
 pub use decisions::{Adaptation, Decisions, ReportFlags};
 pub use notes::{Note, NoteKind, NoteTally, PartKind, Severity};
-pub use overrides::{ConsentFlags, FailoverFlags, Override, Overrides};
+pub use overrides::{ConsentFlags, FailoverFlags, Override, Overrides, StartFlags};
 pub use replay::repeat_recorded;
 pub use request::{RunRequest, TargetRef, TargetSource, quoted};
 pub use run::RunSpec;

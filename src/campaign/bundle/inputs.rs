@@ -9,6 +9,7 @@ use splitbrain_containers::variables::{PROJECT_NAME, host_path};
 use splitbrain_plan::maelstrom::settings_for_file;
 use splitbrain_plan::{Registry, extended_files, target_fields, workload_yaml};
 use splitbrain_spec::command::UserCommand;
+use splitbrain_spec::control::{Assignments, DeclaredControl};
 use splitbrain_spec::hunt::mode_flags;
 use splitbrain_spec::{RunRequest, RunSpec, TargetRef, TargetSource, WorkloadSpec, quoted};
 use splitbrain_support::document;
@@ -28,20 +29,9 @@ use super::relocate::relocated;
 pub(super) const WORKLOAD: &str = "workload.yaml";
 pub(super) const RECIPES: &str = "built-in";
 
-/// How the configuration in which the workload passes differs from that of the run.
-#[derive(Debug, Default)]
-pub struct Control {
-    /// Another built-in target.
-    pub target: Option<TargetRef>,
-    /// Another version of the same target.
-    pub version: Option<String>,
-    /// `NAME=VALUE`.
-    pub set: Vec<String>,
-}
-
 #[derive(Default)]
 pub struct Options<'a> {
-    pub control: Option<&'a Control>,
+    pub control: Option<&'a DeclaredControl>,
     /// Further files and directories.
     pub include: &'a [PathBuf],
     pub keep_secrets: bool,
@@ -352,7 +342,7 @@ impl Bundle {
         Ok(roots)
     }
 
-    fn workload(&mut self, plan: &RunSpec, control: Option<&Control>) -> String {
+    fn workload(&mut self, plan: &RunSpec, control: Option<&DeclaredControl>) -> String {
         let mut workload =
             WorkloadSpec { phases: plan.workload.as_written().phases, ..plan.workload.clone() };
         workload.change_each(|it| {
@@ -361,7 +351,8 @@ impl Bundle {
         let mut text = workload_yaml(&workload, &self.target, &settings_for_file(plan), "")
             .trim_start()
             .to_string();
-        if let Some(Control { target, version, set }) = control {
+        if let Some(DeclaredControl { target, changes }) = control {
+            let Assignments { set, version, .. } = changes;
             let mut target = target.as_ref().unwrap_or(&self.target).clone();
             target.versions = (version.clone().or(target.versions)).map(|versions| {
                 self.prerequisites.name_builds(&versions, "control", "the control")

@@ -30,6 +30,6 @@ mod review;
 mod tests;
 mod verify;
 
-pub use inputs::{Bundle, Control, Options};
+pub use inputs::{Bundle, Options};
 pub use review::replace_suspects;
 pub use verify::Verification;

@@ -7,12 +7,12 @@ use clap::Args;
 use splitbrain_analysis::summary::soak::Rounds;
 use splitbrain_analysis::{Status, Workloads};
 use splitbrain_campaign::bundle::issue::{self, ISSUE};
-use splitbrain_campaign::bundle::{Bundle, Control, Options, Verification, replace_suspects};
+use splitbrain_campaign::bundle::{Bundle, Options, Verification, replace_suspects};
 use splitbrain_campaign::hunt::{Failure, Record, report};
 use splitbrain_campaign::recorded::{self, Kind};
-use splitbrain_plan::{Planner, load_target_spec, load_with_command, stored_secrets};
-use splitbrain_spec::cluster::versions::Build;
-use splitbrain_spec::{RunRequest, RunSpec, TargetRef};
+use splitbrain_plan::{Planner, Unvaried, stored_secrets};
+use splitbrain_spec::RunSpec;
+use splitbrain_spec::control::{Assignments, DeclaredControl};
 use splitbrain_store::{ROUND_RESULTS, RunFolder, create_unique, private};
 use splitbrain_support::exit::Exit;
 use splitbrain_support::text;
@@ -146,9 +146,10 @@ fn prepare(arguments: &BundleArgs) -> Result<Prepared> {
         (None, None) => {}
     }
     stored_secrets::restore(&mut plan, &registry()).map_err(anyhow::Error::msg)?;
+    let planner = Planner::new(registry(), plan.command.clone());
     let control = match &arguments.control[..] {
-        [] => workload_control(&plan),
-        given => Some(given_control(given, &plan)?),
+        [] => planner.declared_control(&plan),
+        given => Some(given_control(given, &plan, &planner)?),
     };
     let options = Options {
         control: control.as_ref(),
@@ -197,63 +198,26 @@ fn run_directory(given: &Path, results: &Path) -> Result<PathBuf> {
     run.map(Path::to_path_buf).with_context(|| format!("the hunt in {shown} has no failed run"))
 }
 
-fn given_control(given: &[String], plan: &RunSpec) -> Result<Control> {
-    let mut control = Control::default();
+fn given_control(given: &[String], plan: &RunSpec, planner: &Planner) -> Result<DeclaredControl> {
+    let mut changes = Assignments::default();
     for value in given {
         match value.strip_prefix('@') {
-            Some(version) => control.version = Some(version.into()),
-            None => control.set.push(value.clone()),
+            Some(version) => changes.version = Some(version.into()),
+            None => changes.set.push(value.clone()),
         }
     }
-    let own = plan.recorded_target();
-    let target = TargetRef { versions: control.version.clone().or(own.versions.clone()), ..own };
-    let name = |setting: &str| setting.split('=').next().map(str::to_string);
-    let kept =
-        plan.request.set.iter().filter(|it| control.set.iter().all(|new| name(new) != name(it)));
-    let mut changed = plan.clone();
-    changed.request.set = kept.chain(&control.set).cloned().collect();
-    let invalid = |errors| anyhow!("invalid `--control`\n{errors}");
-    if plan.has_members() {
-        // Only the whole plan shows whether a setting is valid for a workload.
-        let request = RunRequest {
-            target: target.clone(),
-            set: changed.request.set.clone(),
-            ..RunRequest::default()
-        };
-        Planner::new(registry(), None).plan_generated(&request, &plan.workload).map_err(invalid)?;
-    }
-    let target =
-        load_target_spec(&target, &changed.shared_settings(), &registry()).map_err(invalid)?;
     ensure!(
-        !plan.workload.upgrades() || target.versions.builds.len() == 2,
+        !plan.workload.upgrades() || changes.version.as_ref().is_none_or(|it| it.contains(',')),
         "invalid `--control`: the workload has an upgrade, so use `--control @OLD,NEW`"
     );
-    // `@latest` becomes the exact version.
-    control.version = control.version.and(Build::selector(&target.versions.builds));
-    Ok(control)
-}
-
-/// The `control` of the run's workload, if that can still be read and is about the same target.
-fn workload_control(plan: &RunSpec) -> Option<Control> {
-    let [usual, control] = [false, true].map(|control| {
-        let request = RunRequest {
-            workload: plan.request.workload.clone(),
-            control,
-            ..RunRequest::default()
-        };
-        let on_target = RunRequest { target: plan.recorded_target(), ..request.clone() };
-        [request, on_target]
-            .iter()
-            .find_map(|it| load_with_command(it, &registry(), plan.command.clone()).ok())
-    });
-    let (usual, control) =
-        (usual.filter(|it| it.target.name == plan.target.name)?.request, control?.request);
-    if control.target.base != usual.target.base {
-        return Some(Control { target: Some(control.target), version: None, set: control.set });
-    }
-    let set = control.set.into_iter().filter(|it| !usual.set.contains(it)).collect();
-    let version = control.target.versions.filter(|it| Some(it) != usual.target.versions.as_ref());
-    Some(Control { target: None, version, set })
+    let request = match planner.assign(plan, &changes) {
+        Ok(control) => control.request,
+        // The bundle plans its runs anew, so it need not replay the recorded faults.
+        Err(Unvaried::OtherFaults(request)) => *request,
+        Err(Unvaried::Invalid(errors)) => bail!("invalid `--control`\n{errors}"),
+    };
+    changes.version = changes.version.and(request.target.versions);
+    Ok(DeclaredControl { target: None, changes })
 }
 
 fn write(

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use splitbrain_spec::config::syntax::{Statement, Syntax};
 use splitbrain_spec::config::{ServerFile, ServerInput};
-use splitbrain_spec::control::{Assignments, ChangedSetting};
+use splitbrain_spec::control::{Assignments, ChangedSetting, DeclaredControl};
 use splitbrain_spec::workload::expect;
 use splitbrain_spec::{
     Check, Control, Member, Overrides, RunRequest, RunSpec, TargetRef, WorkloadSpec,
@@ -13,8 +13,8 @@ use splitbrain_spec::{
 use splitbrain_support::document::mistakes::Mistakes;
 
 use super::planner::Planner;
-use super::vary::Unvaried;
-use super::{Purpose, load_target_spec};
+use super::vary::{self, Unvaried};
+use super::{Purpose, load_target_spec, load_with_command};
 use crate::cluster::recipe::Recipe;
 use crate::rules::{self, Cluster, Subject, Unclear};
 use crate::workload::own_target;
@@ -36,20 +36,16 @@ impl Planner {
                     plan.workload.change_each(raise_contention);
                 }
                 let fresh = self.plan_generated(&request_of(&plan), &plan.workload);
-                let mut fresh = fresh.map_err(first_error)?;
-                // The nodes of an existing cluster have been surveyed, and confirmed.
-                if plan.target.is_attached() {
-                    fresh.target.nodes = plan.target.nodes;
-                    fresh.target.survey = plan.target.survey;
-                }
-                fresh.target.traits.failover = plan.target.traits.failover;
-                return Ok(RunSpec { request: plan.request, for_hunt: plan.for_hunt, ..fresh });
+                let fresh = fresh.map_err(first_error)?;
+                let target = vary::target(&plan, &fresh);
+                let RunSpec { request, for_hunt, .. } = plan;
+                return Ok(RunSpec { request, for_hunt, target, ..fresh });
             }
             Control::Defaults(settings) => {
                 self.reset(&mut plan, settings)?;
-                return self.assign(&plan, &Assignments::default());
+                return self.assign(&plan, &Assignments::default()).map_err(inapplicable);
             }
-            Control::Set(assignments) => return self.assign(&plan, assignments),
+            Control::Set(changes) => return self.assign(&plan, changes).map_err(inapplicable),
         }
         Ok(plan)
     }
@@ -142,7 +138,11 @@ impl Planner {
         Ok(())
     }
 
-    fn assign(&self, plan: &RunSpec, assignments: &Assignments) -> Result<RunSpec, String> {
+    /// The run with these settings, server options and version.
+    ///
+    /// # Errors
+    /// If they are invalid, or the run's faults cannot be replayed with them.
+    pub fn assign(&self, plan: &RunSpec, assignments: &Assignments) -> Result<RunSpec, Unvaried> {
         let Assignments { set, config, version } = assignments.clone();
         let changes = RunRequest {
             workload: plan.workload.name.clone(),
@@ -151,10 +151,37 @@ impl Planner {
             overrides: Overrides { config, ..Overrides::default() },
             ..RunRequest::default()
         };
-        self.vary(plan, &changes).map_err(|error| match error {
-            Unvaried::Invalid(mistakes) => first_error(mistakes),
-            Unvaried::OtherFaults(_) => "it would change the nodes or the faults".into(),
-        })
+        self.vary(plan, &changes)
+    }
+
+    /// The `control` of the run's workload file, if that can still be read, is about the same target, and changes
+    /// the target or a setting.
+    pub fn declared_control(&self, plan: &RunSpec) -> Option<DeclaredControl> {
+        let [usual, control] = [false, true].map(|control| {
+            let workload = plan.request.workload.clone();
+            let request = RunRequest { workload, control, ..RunRequest::default() };
+            let on_target = RunRequest { target: plan.recorded_target(), ..request.clone() };
+            // The planner's cache has one target, and the control may name another.
+            let load = |it| load_with_command(it, self.registry(), plan.command.clone()).ok();
+            load(&request).or_else(|| load(&on_target))
+        });
+        let usual = usual.filter(|it| it.target.name == plan.target.name)?.request;
+        let RunRequest { target, mut set, .. } = control?.request;
+        if target.base != usual.target.base {
+            let changes = Assignments { set, ..Assignments::default() };
+            return Some(DeclaredControl { target: Some(target), changes });
+        }
+        set.retain(|it| !usual.set.contains(it));
+        let version = target.versions.filter(|it| Some(it) != usual.target.versions.as_ref());
+        let changes = Assignments { set, version, config: Vec::new() };
+        (changes != Assignments::default()).then_some(DeclaredControl { target: None, changes })
+    }
+}
+
+fn inapplicable(error: Unvaried) -> String {
+    match error {
+        Unvaried::Invalid(mistakes) => first_error(mistakes),
+        Unvaried::OtherFaults(_) => "it would change the nodes or the faults".into(),
     }
 }
 

@@ -311,11 +311,13 @@ pub fn configure(context: &Context, inputs: &mut Inputs) -> Configured {
     let (mut cluster, flags) =
         (recipe.cluster(name, &settings), &context.request.overrides.cluster);
     cluster.traits.failover = flags.failover.or(cluster.traits.failover);
-    if let Some((_, bytes)) = arguments.overrides.get(&Override::Applications)
-        && !cluster.attached
-        && !context.request.target.attaches()
-    {
-        line.refuse(bytes, "`--applications` requires an existing cluster", "remove the flag");
+    for flag in [Override::Applications, Override::Start] {
+        if let Some((_, bytes)) = arguments.overrides.get(&flag)
+            && !cluster.attached
+            && !context.request.target.attaches()
+        {
+            line.refuse(bytes, format!("`{flag}` requires an existing cluster"), "remove the flag");
+        }
     }
     if let Some((workload, topology)) = inputs.workload.as_mut().zip(cluster.nodes.as_ref()) {
         node_count::verify(workload, &cluster);
@@ -324,6 +326,7 @@ pub fn configure(context: &Context, inputs: &mut Inputs) -> Configured {
     let mut target = recipe.resolve(name, settings);
     target.iter_mut().for_each(|target| {
         flags.apply(target);
+        context.request.overrides.processes.apply(target);
         let warnings = recipe.config_warnings(target);
         target.stack.warnings.extend(warnings);
     });

@@ -44,13 +44,14 @@ impl Planner {
         };
         let fresh =
             self.plan_generated(&of_target, &recorded.workload).map_err(Unvaried::Invalid)?;
+        // `@latest` becomes the exact version.
+        request.target.versions.clone_from(&fresh.request.target.versions);
         let has_same_nodes = recorded.target.is_attached()
             || recorded.target.nodes.all_names() == fresh.target.nodes.all_names();
         if !has_same_nodes || written_faults(&recorded.workload) != written_faults(&fresh.workload)
         {
             return Err(Unvaried::OtherFaults(Box::new(request)));
         }
-        request.target.versions.clone_from(&fresh.request.target.versions);
         let mut run = RunSpec { request, target: target(recorded, &fresh), ..recorded.clone() };
         adopt_workload(&mut run.workload, &fresh.workload);
         adopt_decisions(&mut run.decisions, &fresh.decisions);
@@ -81,10 +82,11 @@ fn written_faults(workload: &WorkloadSpec) -> Vec<Vec<FaultSpec>> {
 }
 
 /// The fresh target, with what the recorded run knew beyond the target's file.
-fn target(recorded: &RunSpec, fresh: &RunSpec) -> TargetSpec {
+pub(super) fn target(recorded: &RunSpec, fresh: &RunSpec) -> TargetSpec {
     let (recorded, mut target) = (&recorded.target, fresh.target.clone());
     target.traits.failover = recorded.traits.failover.or(target.traits.failover);
     target.applications.clone_from(&recorded.applications);
+    target.start_commands.clone_from(&recorded.start_commands);
     if recorded.is_attached() {
         target.nodes.clone_from(&recorded.nodes);
         target.survey.clone_from(&recorded.survey);

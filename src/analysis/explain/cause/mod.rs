@@ -55,7 +55,10 @@ pub fn of_run(run: &RunData) -> Option<FailureCause> {
     let change = documented.and_then(Match::change);
     let next = match &decision.ground {
         Ground::Open(suspects) if words::can_tell_apart(suspects) => case.explain_command(),
-        _ if is_of_remedy => case.remedy().map(|it| setting::command(run, &it)),
+        _ if is_of_remedy => {
+            let remedy = case.tried_remedy().cloned().or_else(|| case.remedy());
+            remedy.map(|it| setting::command(run, &it))
+        }
         _ => None,
     };
     // The summary of a documented behaviour has neither the nodes nor the count.
@@ -195,6 +198,11 @@ impl<'r> Case<'r> {
         let set = vec![format!("{prefix}{ISOLATION}={SERIALIZABLE}")];
         matches!(self.fact, Some(Fact::WeakIsolation { .. }))
             .then(|| Assignments { set, ..Assignments::default() })
+    }
+
+    /// That, or the workload's `control`, once the experiments have it.
+    fn tried_remedy(&self) -> Option<&Assignments> {
+        self.experiments?.candidates.remedy.as_ref()
     }
 
     /// `None` if its experiments are complete, or if only the flags of `report` make the run fail.

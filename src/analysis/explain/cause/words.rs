@@ -64,7 +64,15 @@ pub(super) fn of_decision(case: &Case<'_>, decision: &Decision) -> (String, Stri
                 Some(setting::behaviour(run, found)),
                 setting::fix(run, found),
             ),
-            None => ("a setting".into(), fact, String::new()),
+            None => {
+                let is_worded = matches!(case.fact, Some(Fact::WeakIsolation { .. }));
+                let remedy = case.tried_remedy().filter(|_| !is_worded);
+                (
+                    "a setting".into(),
+                    fact,
+                    remedy.map(|it| format!("Use {it}.")).unwrap_or_default(),
+                )
+            }
         },
         Ground::NoOtherSuspect => (format!("{system}, as configured"), observed, store_step(case)),
         Ground::Open(suspects) => {
@@ -314,8 +322,8 @@ fn experiments(case: &Case<'_>, decision: &Decision) -> String {
         }
         Ground::DefaultsPass(passes) => comparison(" with it", passes, "without it"),
         Ground::RemedyPasses(passes) => {
-            let remedy = case.experiments.and_then(|it| it.candidates.remedy.as_ref());
-            comparison("", passes, &remedy.map(|it| format!("with {it}")).unwrap_or_default())
+            let remedy = case.tried_remedy().map(|it| format!("with {it}"));
+            comparison("", passes, &remedy.unwrap_or_default())
         }
         _ => recurrences(results),
     };
