@@ -17,6 +17,7 @@ use nix::unistd::setsid;
 use splitbrain_checkers::history::Name;
 use splitbrain_drivers as drivers;
 use splitbrain_drivers::{NewTables, TableNames};
+use splitbrain_spec::cluster::application::APPLICATION;
 use splitbrain_spec::{Clients, RunSpec, Site, TargetSpec};
 use splitbrain_store::{RunFolder, secret_values};
 use splitbrain_support::moves::{AddressBook, Moves};
@@ -258,9 +259,10 @@ impl Written {
     }
 
     fn delete_keys(&self, nodes: &[Place], patience: Duration) -> Result<(), String> {
-        let (preloaded, keys) = self.keys.iter().cloned().partition(|key| key.contains(PRELOADED));
+        let is_register = |key: &Name| key.contains(PRELOADED) || key.ends_with(APPLICATION);
+        let (registers, keys) = self.keys.iter().cloned().partition(is_register);
         let delete = |driver, keys| delete_all(driver, &self.cluster, nodes, keys, patience);
-        let deleted = delete(&*self.typed, keys).and(delete(&*self.registers, preloaded));
+        let deleted = delete(&*self.typed, keys).and(delete(&*self.registers, registers));
         deleted.map_err(|why| match &self.tables {
             Some(Ok(new)) if !new.names().is_empty() => {
                 format!("{why}; `{}` may remain too", new.names().join("`, `"))

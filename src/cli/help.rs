@@ -51,6 +51,7 @@ const FLAG_HEADINGS: [(&str, &[&str]); 9] = [
             "supporting",
             "failover",
             "applications",
+            "start",
             "yes",
             "force",
             "allow-two-primaries",

@@ -2,6 +2,7 @@
 //!
 //! This crate is internal to splitbrain, and has no stable API.
 
+pub mod application;
 pub mod emulation;
 pub mod errors;
 mod following;

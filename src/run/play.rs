@@ -11,6 +11,9 @@ use splitbrain_store::processes::Event;
 use splitbrain_store::{Ending, OVERLOADS, REQUESTS};
 use splitbrain_support::clock::Clock;
 use splitbrain_support::error::HarnessFault;
+use splitbrain_support::screen::warn;
+use splitbrain_support::secrets::Secrets;
+use splitbrain_support::text;
 use tokio::sync::mpsc;
 
 use super::clients::shell;
@@ -92,6 +95,12 @@ impl Run<'_> {
         }
     }
 
+    /// What is masked in the clients' requests and errors.
+    fn client_secrets(&self, handles: &Handles) -> Arc<Secrets> {
+        let of_nodes = handles.secrets();
+        masking::of_clients(self.plan, of_nodes.as_ref().unwrap_or(&self.expanded.secrets))
+    }
+
     /// Starts the clients.
     async fn open_session(
         &self,
@@ -99,10 +108,7 @@ impl Run<'_> {
         handles: Handles,
     ) -> Result<Session, HarnessFault> {
         let (Run { plan, folder, .. }, clock, backend) = (self, stage.clock, &*stage.backend);
-        let secrets = || {
-            let of_nodes = handles.secrets();
-            masking::of_clients(plan, of_nodes.as_ref().unwrap_or(&self.expanded.secrets))
-        };
+        let secrets = || self.client_secrets(&handles);
         show_requests::start(secrets);
         let groups = self.clients(clock, stage.faults.clone(), backend).await?;
         let secrets = secrets();
@@ -173,6 +179,11 @@ impl Run<'_> {
         for prober in probers {
             prober.probe_baseline(has_faults || self.console.is_some()).await;
         }
+        let secrets = self.client_secrets(&session.handles);
+        let application = self.application_client(clock, &secrets, stage.faults.clone()).await?;
+        if let Some(error) = application.as_ref().and_then(|it| it.failure.as_ref()) {
+            warn(format!("the application's address is not measured: {}", text::plain(error)));
+        }
         let feed = session.shared.recorder.feed();
         let _follower = self.follow_logs(feed, clock)?;
         let of_command = self.console.filter(|console| !console.is_interactive());
@@ -182,6 +193,7 @@ impl Run<'_> {
         let mut timeline =
             Timeline::new(self.current_plan(), &session, controller, self.progress, &self.stop);
         (timeline.abort, timeline.round) = (&self.abort, self.round);
+        timeline.address_failure = application.as_ref().and_then(|it| it.failure.as_deref());
         timeline.deduct_startup(self.started.elapsed());
         timeline.start_command(launcher.as_ref()).await?;
         // Discards the calls of the startup, which no trigger can reach.

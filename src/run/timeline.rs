@@ -59,6 +59,8 @@ pub struct Timeline<'a> {
     /// Ends even the final reads.
     pub(super) abort: &'a watch::Receiver<bool>,
     pub(super) round: Option<&'a Round>,
+    /// The error of the application's address, if that served no request.
+    pub(super) address_failure: Option<&'a str>,
     began: Instant,
     /// How much longer a healthy phase after a fault may wait for the cluster to recover.
     recovery: Duration,
@@ -146,6 +148,7 @@ impl<'a> Timeline<'a> {
             progress,
             abort: stop,
             round: None,
+            address_failure: None,
             stop,
             began: Instant::now(),
             recovery: plan.recovery_wait(),

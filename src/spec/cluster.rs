@@ -1,6 +1,7 @@
 //! The cluster under test and its nodes.
 
 pub mod admin;
+pub mod application;
 pub(crate) mod briefing;
 pub mod harm;
 pub mod health;
@@ -73,6 +74,9 @@ pub struct TargetSpec {
     /// The programs, containers and hosts that use an existing cluster, and take no part in its failovers.
     #[serde(default, skip_serializing_if = "is_default")]
     pub applications: Vec<String>,
+    /// The commands that start plain processes again, by the name or the address of their node.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub start_commands: BTreeMap<String, String>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub stack: Stack,
     #[serde(default, skip_serializing_if = "is_default")]
@@ -158,6 +162,10 @@ impl TargetSpec {
     pub fn retries_conflicts(&self) -> bool {
         let mut requests = self.driver_config.as_object().into_iter().flat_map(|it| it.values());
         self.has_request_templates() && requests.any(|it| it.get("outdated").is_some())
+    }
+
+    pub fn start_command(&self, node: &NodeSpec) -> Option<&String> {
+        self.start_commands.get(&*node.name).or(self.start_commands.get(&node.address()))
     }
 
     /// Whether the nodes are containers of an engine.

@@ -41,6 +41,9 @@ pub struct Overrides {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub config: Vec<String>,
     #[command(flatten)]
+    #[serde(skip_serializing_if = "StartFlags::is_empty")]
+    pub processes: StartFlags,
+    #[command(flatten)]
     #[serde(skip_serializing_if = "FailoverFlags::is_empty")]
     pub cluster: FailoverFlags,
     #[command(flatten)]
@@ -75,6 +78,36 @@ impl FailoverFlags {
     pub fn apply(&self, target: &mut super::TargetSpec) {
         target.traits.failover = self.failover.or(target.traits.failover);
         target.applications.extend(self.applications.iter().cloned());
+    }
+}
+
+// The flag for the field `start-commands` of a target file. `up` takes it too.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Args, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct StartFlags {
+    /// The command that starts a plain process again after `kill`, `stop` or `restart`. NODE is a name or an
+    /// address. Repeatable
+    #[arg(long, value_name = "NODE=COMMAND", value_parser = start_command)]
+    pub start: Vec<String>,
+}
+
+fn start_command(value: &str) -> Result<String, &'static str> {
+    let is_valid = value.split_once('=').is_some_and(|(node, command)| {
+        !node.is_empty() && !node.contains(' ') && !command.trim().is_empty()
+    });
+    is_valid
+        .then(|| value.into())
+        .ok_or("write the node first, as in `n1=redis-server /etc/n1.conf`")
+}
+
+impl StartFlags {
+    pub fn is_empty(&self) -> bool {
+        self.start.is_empty()
+    }
+
+    pub fn apply(&self, target: &mut super::TargetSpec) {
+        let commands = self.start.iter().filter_map(|it| it.split_once('='));
+        target.start_commands.extend(commands.map(|(node, command)| (node.into(), command.into())));
     }
 }
 
@@ -125,6 +158,7 @@ pub enum Override {
     Config,
     Failover,
     Applications,
+    Start,
     Soak,
     Round,
 }
@@ -140,6 +174,7 @@ impl Override {
             Override::Config => "--config",
             Override::Failover => "--failover",
             Override::Applications => "--applications",
+            Override::Start => "--start",
             Override::Soak => "--soak",
             Override::Round => "--round",
         }
@@ -152,6 +187,7 @@ impl Override {
                 | Override::Config
                 | Override::Failover
                 | Override::Applications
+                | Override::Start
                 | Override::Soak
                 | Override::Round
         )
@@ -178,6 +214,7 @@ impl Overrides {
             routing,
             max_partition,
             config,
+            processes,
             cluster,
             consent: _,
             soak,
@@ -199,12 +236,14 @@ impl Overrides {
                 cluster.failover.map(|it| (Override::Failover, if it { "true" } else { "false" })),
             )
             .chain(cluster.applications.iter().map(|name| (Override::Applications, name.as_str())))
+            .chain(processes.start.iter().map(|value| (Override::Start, value.as_str())))
     }
 
     /// Those for which a workload file has no field.
     pub fn without_field(&self) -> Overrides {
         Overrides {
             max_partition: self.max_partition.clone(),
+            processes: self.processes.clone(),
             cluster: self.cluster.clone(),
             consent: self.consent,
             ..Overrides::default()

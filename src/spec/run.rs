@@ -147,7 +147,8 @@ impl RunSpec {
     /// A command line with these arguments, which lets the plan's commands run.
     fn with_stored_code(&self, words: &[String]) -> String {
         let mut again = super::request::command(words);
-        again.extend(self.workload.has_shell().then(|| format!(" {ALLOW_FLAG}")));
+        let has_commands = self.workload.has_shell() || !self.target.start_commands.is_empty();
+        again.extend(has_commands.then(|| format!(" {ALLOW_FLAG}")));
         again.extend(self.command.iter().map(|it| format!(" {}", it.as_replay_options())));
         again
     }

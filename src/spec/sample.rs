@@ -99,6 +99,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
             nodes: nodes.iter().enumerate().map(node).collect(),
             survey: Default::default(),
             applications: Vec::new(),
+            start_commands: Default::default(),
             stack: Default::default(),
             errors: Default::default(),
             clients: Clients::Beside,

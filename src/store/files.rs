@@ -38,6 +38,8 @@ run_files! {
     pub const ROUND_RESULTS = "rounds.jsonl";
     /// The requests, responses and retries of the history's operations.
     pub const REQUESTS = "requests.jsonl";
+    /// The history of the client at the application's address.
+    pub const APPLICATION_HISTORY = "application.jsonl";
     pub const LINKS = "links.jsonl";
     pub(super) const PARTITIONS = "partitions.jsonl";
     pub(super) const FAULTS = "faults.jsonl";

@@ -13,9 +13,10 @@ use crate::files::*;
 use crate::{Damage, RunFolder};
 
 /// The files on which the outcome depends.
-const COUNTED: [&str; 13] = [
+const COUNTED: [&str; 14] = [
     RECORD,
     HISTORY,
+    APPLICATION_HISTORY,
     LINKS,
     PARTITIONS,
     FAULTS,

@@ -105,6 +105,8 @@ pub enum ExitStatus {
     PodDeleted,
     NoListener,
     Replaced { old: u32, new: u32 },
+    // The same between two faults, which therefore do not explain it.
+    Restarted { old: u32, new: u32 },
     NotReady { detail: String, pulse: Option<Pulse> },
 }
 
@@ -146,7 +148,9 @@ impl ExitStatus {
             Self::Unknown => "no exit code".into(),
             Self::PodDeleted => "its pod was deleted".into(),
             Self::NoListener => "no process listens at its address".into(),
-            Self::Replaced { old, new } => format!("process {old} was replaced by {new}"),
+            Self::Replaced { old, new } | Self::Restarted { old, new } => {
+                format!("process {old} was replaced by {new}")
+            }
             Self::NotReady { detail, .. } => detail.clone(),
         }
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use std::{fs, io};
 
 pub use procfs::process::Stat;
-use procfs::process::{FDTarget, Process, SmapsRollup, Status, all_processes};
+use procfs::process::{FDTarget, LimitValue, Limits, Process, SmapsRollup, Status, all_processes};
 use procfs::{FromRead, ProcessCGroups, WithCurrentSystemInfo};
 
 use crate::cpu::TICK;
@@ -74,6 +74,27 @@ pub fn command_line(id: impl Display) -> Vec<String> {
 /// Its effective user ID.
 pub fn user(id: impl Display) -> Option<u32> {
     read(id, "status").map(|status: Status| status.euid)
+}
+
+/// What a process inherits from its parent, apart from its environment.
+#[derive(Debug, Default)]
+pub struct Privileges {
+    pub user: u32,
+    pub group: u32,
+    pub groups: Vec<u32>,
+    pub umask: u32,
+    /// The soft limit.
+    pub open_files: u64,
+}
+
+impl Privileges {
+    /// From the files `status` and `limits` of a process, which may be on another host.
+    pub fn parse(status: &[u8], limits: &[u8]) -> Option<Privileges> {
+        let (status, limits) = (Status::from_read(status).ok()?, Limits::from_read(limits).ok()?);
+        let LimitValue::Value(open_files) = limits.max_open_files.soft_limit else { return None };
+        let Status { euid: user, egid: group, groups, umask, .. } = status;
+        Some(Privileges { user, group, groups, umask: umask.unwrap_or(0o022), open_files })
+    }
 }
 
 /// Its path in the cgroup2 hierarchy.

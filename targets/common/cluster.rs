@@ -14,6 +14,7 @@ use crate::connecting::{ConnectionLimit, TimeToConnect};
 pub(crate) const RUN_SETTING: &str = "splitbrain.";
 const CONNECTION_LIMIT: &str = "splitbrain.max-connections";
 const LOCK_LEASE_MS: &str = "splitbrain.lock-lease-ms";
+const PINNED: &str = "splitbrain.pinned";
 const SHORTEST_LEASE: Duration = Duration::from_secs(10);
 
 /// One server of the cluster under test.
@@ -127,6 +128,15 @@ impl Cluster {
     pub fn connection_limit(&self) -> Option<ConnectionLimit> {
         let per_server = self.setting(CONNECTION_LIMIT).parse().ok()?;
         Some(ConnectionLimit::new(per_server, self.nodes.len()))
+    }
+
+    /// Keeps clients from following a replica or a sentinel to the primary, as a plain connection does.
+    pub fn pin_clients(&mut self) {
+        self.settings.insert(PINNED.to_string(), String::new());
+    }
+
+    pub(crate) fn has_pinned_clients(&self) -> bool {
+        self.settings.contains_key(PINNED)
     }
 
     /// How long a lock that the harness leases itself stays taken if its holder is silent. At least 10 s.

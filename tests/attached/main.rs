@@ -5,6 +5,7 @@
 
 mod access;
 mod advice;
+mod application;
 mod bypasses;
 mod command;
 mod compose;
@@ -18,6 +19,7 @@ mod endings;
 mod engine;
 mod flags;
 mod foreign;
+mod game_day;
 mod groups;
 mod harm;
 mod holder;
@@ -34,6 +36,7 @@ mod namespace;
 mod partitions;
 mod paths;
 mod pauses;
+mod plain;
 mod podman;
 mod published;
 mod quick_starts;

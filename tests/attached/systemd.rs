@@ -138,3 +138,30 @@ fn a_server_is_killed_and_stopped_through_the_unit_of_its_patroni() {
     assert_eq!(restarts(&cluster), [0, 2, 0]);
     cluster.verify();
 }
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_crash_is_noticed_although_the_run_kills_that_server_too() {
+    let cluster = services("etcd");
+    cluster.shell.succeed(
+        "(until grep -qs healed results/*/latest/history.jsonl; do sleep 0.1; done
+          sleep 2; systemctl kill --signal=SIGSEGV member2) >/dev/null 2>&1 </dev/null &",
+    );
+    let run = run(&cluster, &["healthy: 2s", "{ kill: n2, for: 1s }", "healthy: 6s"]);
+    assert_eq!((run.exit, &*run.finding("crash-free")), (2, "unknown"), "{}", run.story());
+    cluster.verify();
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_second_run_learns_that_the_first_has_paused_its_server() {
+    let cluster = services("etcd");
+    let (shell, target) = (&cluster.shell, format!("--yes --attach {}", cluster.url("primary")));
+    shell.write("w.yaml", &light(&["healthy: 1s", "{ pause: n1, for: 15s }", "healthy: 2s"]));
+    shell.succeed(&format!(
+        "splitbrain run w.yaml {target} >/dev/null 2>&1 </dev/null & run=$!
+         until grep -qs '\"fault\"' results/*/latest/history.jsonl; do kill -0 $run; sleep 0.1; done; sleep 1"
+    ));
+    shell.rejects(&format!("run w.yaml {target}"), "Wait for that run to finish");
+    cluster.verify();
+}

@@ -69,6 +69,9 @@ fn a_connected_application_is_named_first_and_a_flag_or_an_answer_settles_it() {
     let workload = light(&PARTITION).replace("n2", "leader");
     let run = shell.run(&workload, "--yes --attach redis://localhost");
     assert!(run.exit == 2 && run.stderr.contains(advice), "{}", run.story());
+    assert!(run.partitions().is_empty(), "{}", run.story());
+    let run = shell.run(&workload, "--yes --attach redis://localhost --failover=true");
+    assert_eq!((run.exit, run.partitions().len()), (2, 1), "{}", run.story());
     for (flag, exit) in
         [("--applications other", 2), ("--applications shop.sh", 0), ("--failover=no", 0)]
     {

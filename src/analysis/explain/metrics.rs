@@ -11,7 +11,7 @@ use splitbrain_spec::workload::expect::{FIGURES, Part, Quantity};
 use splitbrain_support::text;
 
 use crate::judge::limits::{Loss, measure};
-use crate::measure::downtime::{Downtime, Estimate, ServiceOutage};
+use crate::measure::downtime::{Downtime, Downtimes, Estimate, ServiceOutage};
 use crate::measure::fault_stats::Elapsed;
 use crate::measure::link_faults::{self, LinkFault};
 use crate::measure::seconds;
@@ -26,6 +26,9 @@ const UNCERTAINTY: Duration = Duration::from_secs(2);
 pub struct Metrics {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub downtime: Option<ServiceDowntime>,
+    /// At the application's address.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub address_downtime: Option<ServiceDowntime>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub application_downtime: Option<ApplicationDowntime>,
     /// `failover(writes)`.
@@ -119,7 +122,8 @@ impl Metrics {
             window: Length::of_metric(run, Quantity::LossWindow, &Part::default()),
         });
         Metrics {
-            downtime: ServiceDowntime::of(run),
+            downtime: ServiceDowntime::of(run, RunData::downtimes),
+            address_downtime: ServiceDowntime::of(run, RunData::address_downtimes),
             application_downtime: ApplicationDowntime::of(run),
             failover: Length::of_metric(run, Quantity::Failover, &writes),
             loss,
@@ -166,11 +170,15 @@ impl fmt::Display for Length {
     }
 }
 
+/// The downtimes of the servers, or those of the application's address.
+type Source = fn(&RunData, Estimate) -> &Downtimes;
+
 impl ServiceDowntime {
-    fn of(run: &RunData) -> Option<ServiceDowntime> {
-        let [reads, writes] = [Class::Read, Class::Write].map(|it| ClassDowntime::of(run, it));
+    fn of(run: &RunData, source: Source) -> Option<ServiceDowntime> {
+        let [reads, writes] =
+            [Class::Read, Class::Write].map(|it| ClassDowntime::of(run, source, it));
         let worst = reads.iter().chain(&writes).map(|it| it.total).max()?;
-        let down = run.downtimes(Estimate::Measured).iter().filter(|it| !it.1.outages.is_empty());
+        let down = source(run, Estimate::Measured).iter().filter(|it| !it.1.outages.is_empty());
         let mut faults = Vec::from_iter(down.filter_map(|((fault, _), _)| *fault));
         faults.dedup();
         Some(ServiceDowntime { worst, reads, writes, faults: faults.len() })
@@ -183,9 +191,9 @@ impl ServiceDowntime {
 }
 
 impl ClassDowntime {
-    fn of(run: &RunData, class: Class) -> Option<ClassDowntime> {
+    fn of(run: &RunData, source: Source, class: Class) -> Option<ClassDowntime> {
         let worst = |estimate| {
-            let own = run.downtimes(estimate).iter().filter(|(key, _)| key.1 == class);
+            let own = source(run, estimate).iter().filter(|(key, _)| key.1 == class);
             own.min_by_key(|(_, it)| Reverse(it.total()))
         };
         let (&(fault, _), measured) = worst(Estimate::Measured)?;

@@ -12,6 +12,8 @@ use crate::input::topology::Topology;
 /// Empty where a run did not record the source.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Measurements {
+    /// The history of the client at the application's address.
+    pub application: History,
     pub messages: Option<Messages>,
     pub network: Option<NetworkRecord>,
     pub overloads: Vec<Overload>,
@@ -21,6 +23,7 @@ pub struct Measurements {
 impl Measurements {
     pub fn read(folder: &RunFolder, history: &History, topology: Topology) -> Measurements {
         Measurements {
+            application: topology.application,
             network: topology.network,
             overloads: topology.overloads,
             memory: NodeMemory::read(folder),

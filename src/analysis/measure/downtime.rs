@@ -17,6 +17,7 @@ use splitbrain_checkers::history::{History, Name, Operation, Outcome, Time};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_faults::FaultRecord;
 use splitbrain_spec::RunSpec;
+use splitbrain_spec::cluster::application::APPLICATION;
 
 use crate::cluster::ClusterHistory;
 use crate::cluster::windows::serving;
@@ -105,7 +106,10 @@ pub(crate) struct Service<'a> {
 
 /// The downtimes of each estimate, measured when they are first needed.
 #[derive(Debug, Default)]
-pub struct DowntimeCache([OnceLock<Downtimes>; 3]);
+pub struct DowntimeCache {
+    of_servers: [OnceLock<Downtimes>; 3],
+    of_address: [OnceLock<Downtimes>; 3],
+}
 
 /// A copy of a run may be changed, so it measures its downtimes again.
 impl Clone for DowntimeCache {
@@ -123,7 +127,19 @@ impl PartialEq for DowntimeCache {
 
 impl RunData {
     pub fn downtimes(&self, estimate: Estimate) -> &Downtimes {
-        self.downtime_cache.0[estimate as usize].get_or_init(|| self.service().downtimes(estimate))
+        let cache = &self.downtime_cache.of_servers[estimate as usize];
+        cache.get_or_init(|| self.service().downtimes(estimate))
+    }
+
+    /// The same at the application's address, which counts as one node that no fault stops. Empty if it served nothing.
+    pub fn address_downtimes(&self, estimate: Estimate) -> &Downtimes {
+        self.downtime_cache.of_address[estimate as usize].get_or_init(|| {
+            let history = &self.measurements.application;
+            let (nodes, classes) = (vec![APPLICATION.into()], vec![Class::Read, Class::Write]);
+            let availability = &Availability { nodes, classes, ..self.availability.clone() };
+            let service = Service { history, availability, faults: &[], ..self.service() };
+            service.downtimes(estimate)
+        })
     }
 
     /// The downtime of one node in each fault. It is at least that of the service, which begins when a fault stops

@@ -21,10 +21,12 @@ pub struct SideDowntime<'a> {
     pub writes: Downtime,
 }
 
-/// In the worst partition. `None` if that side could always write, or the cluster is in the sandbox.
+/// In the worst partition. `None` if that side could always write, the cluster is in the sandbox, or the application's
+/// address is known.
 pub fn worst(run: &RunData) -> Option<SideDowntime<'_>> {
     let target = &run.plan.target;
-    if !target.is_attached() || run.plan.workload.clients == 0 {
+    let has_address = target.survey.application.is_some();
+    if !target.is_attached() || has_address || run.plan.workload.clients == 0 {
         return None;
     }
     let applications = applications(target);

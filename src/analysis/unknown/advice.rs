@@ -69,6 +69,7 @@ pub(super) fn of(cause: &Cause) -> &'static str {
         UntestedSchedule => "see why the schedule has no result, or select others with `--only`",
 
         FailingRequests => "find out why requests fail with `splitbrain driver-test`",
+        UnservedAddress => "check that address, or give `--attach` the URL of one member",
         RejectedWrites => "fix that error; if it is a conflict, use more `keys` or lower `--rate`",
         LargeObjects => "keep the objects small with more `keys` or a lower `value-size`",
         NoContention => "raise `--rate`, so that the clients compete",

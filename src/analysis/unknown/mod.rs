@@ -75,6 +75,7 @@ pub enum Cause {
 
     // The clients.
     FailingRequests,
+    UnservedAddress,
     RejectedWrites,
     UnseenWrites,
     NoContention,

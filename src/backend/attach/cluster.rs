@@ -40,7 +40,9 @@ use crate::attach::agent::owner;
 pub struct AttachedCluster {
     pub(super) nodes: Vec<NodeSpec>,
     /// One entry per node, unless they are containers. `None` if no fault kills or stops it.
-    supervisors: Vec<Option<Supervisor>>,
+    supervisors: Vec<Option<Arc<dyn Supervisor>>>,
+    /// Set with the servers, unless they are containers.
+    pub(super) servers: OnceLock<Vec<Arc<AttachedServer>>>,
     /// `None` unless the nodes are containers or pods.
     pub(super) managed: Option<Managed>,
     pub(super) keepers: Arc<Vec<Keeper>>,
@@ -70,7 +72,7 @@ impl AttachedCluster {
         let machines = machines.into_iter().collect::<Result<Vec<_>, _>>()?;
         let (project, supervisors) = match Supervision::of(plan).await? {
             Supervision::Engine(project) => (Some(project), Vec::new()),
-            Supervision::Systemd(supervisors) => (None, supervisors),
+            Supervision::Host(supervisors) => (None, supervisors),
         };
         let (selection, mut nodes) =
             (Selection::inspect(plan).await?, plan.target.nodes.all().to_vec());
@@ -95,6 +97,7 @@ impl AttachedCluster {
         Ok(AttachedCluster {
             nodes,
             supervisors,
+            servers: OnceLock::new(),
             managed: containers.map(Managed::Containers).or(pods.map(Managed::Pods)),
             beats: tokio::spawn(beat(Arc::clone(&keepers), faults.clone())),
             keepers,
@@ -184,18 +187,25 @@ impl AttachedCluster {
             // Tried on a process of our own.
             try_join_all(self.keepers.iter().map(|keeper| keeper.pause("nobody", &[]))).await?;
         }
-        let server = |(number, node): (usize, &NodeSpec)| {
-            if let Some(managed) = &self.managed {
-                return (node.name.clone(), managed.server(number));
-            }
+        let nodes = self.nodes.iter().filter(|node| node.role != NodeRole::ApiServer).enumerate();
+        if let Some(managed) = &self.managed {
+            return Ok(nodes
+                .map(|(number, it)| (it.name.clone(), managed.server(number)))
+                .collect());
+        }
+        let server = async |(number, node): (usize, &NodeSpec)| {
             let supervisor = self.supervisors[number].clone();
             let keeper = number.min(self.keepers.len() - 1);
             let server =
                 AttachedServer::new(node, supervisor, &self.keepers, keeper, &self.relocation);
-            (node.name.clone(), Arc::new(server) as Arc<dyn Server>)
+            server.note_process().await;
+            Arc::new(server)
         };
-        let nodes = self.nodes.iter().filter(|node| node.role != NodeRole::ApiServer);
-        Ok(nodes.enumerate().map(server).collect())
+        let servers = join_all(nodes.map(server)).await;
+        let servers = self.nodes.iter().zip(self.servers.get_or_init(|| servers));
+        Ok(servers
+            .map(|(node, it)| (node.name.clone(), Arc::clone(it) as Arc<dyn Server>))
+            .collect())
     }
 
     /// Takes everything out on every machine.

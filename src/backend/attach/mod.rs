@@ -9,7 +9,7 @@
 //! - `routes`: which containers share a network. `probe_ports`: the ports at which pods reach each other.
 //! - `firewall`: the current partition, reapplied to restarted servers
 //! - `rounds`, `probers`, `verify`: connectivity probes, and verification of a partition
-//! - `nemesis`: partitions and heals. `server`: pauses a node, or kills it if a `supervisor` restarts it.
+//! - `nemesis`: partitions and heals. `server`: pauses a node, or kills it if a `supervisor` can start it again.
 //! - `supervision`: which nodes a plan may kill, and whether they would be restarted
 //! - `containers`: faults, exits, health checks and logs through a container engine. `relocation`: moves
 //!   rules and probes to restarted nodes.
@@ -35,7 +35,7 @@ pub(crate) mod partition;
 pub mod pods;
 pub mod preflight;
 
-pub use agent::leftovers::{held_here, mend_host, start_containers};
+pub use agent::leftovers::{held_here, mend_host, require_free_host, start_containers};
 pub use agent::machines::{open_machines, programs, require_root};
 pub use backend::Attached;
 use background::{beat, follow};

@@ -181,7 +181,7 @@ impl Preflight<'_> {
     }
 
     async fn has_supervisors(&self) -> Result<(), String> {
-        let units = supervision::units(self.plan).await.map(drop);
+        let units = supervision::supervisors(self.plan).await.map(drop);
         units.map_err(|reasons| format!("\n{}", KeeperError::Unattended(reasons.join("\n"))))
     }
 

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use splitbrain_spec::{ConsentFlags, FailoverFlags};
+use splitbrain_spec::{ConsentFlags, FailoverFlags, StartFlags};
 
 use crate::cli::options::{RequestsOption, timeout};
 use crate::cli::{TargetArgs, TargetSource};
@@ -62,6 +62,8 @@ pub(crate) struct UpArgs {
     pub consent: ConsentFlags,
     #[command(flatten)]
     pub cluster: FailoverFlags,
+    #[command(flatten)]
+    pub processes: StartFlags,
     /// IPv4 address on which the live page listens. In a container, use 0.0.0.0 and publish the port on
     /// the host's loopback [default: 127.0.0.1]
     #[arg(long, requires = "web", value_name = "ADDRESS")]

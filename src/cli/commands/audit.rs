@@ -203,7 +203,9 @@ fn missing_here(plan: &RunSpec, base: &RunRequest) -> Option<Unsupported> {
 pub(super) fn unsupervised(plan: &RunSpec) -> Option<String> {
     let runtime = plan.target.is_attached().then(runtime)?.ok()?;
     let reasons = runtime.block_on(attach::unsupervised(plan));
-    reasons.first().map(|reason| format!("requires a supervisor. {reason}"))
+    reasons.first().map(|reason| {
+        format!("requires a supervisor or a start command. {}", reason.replace("\n  |", ""))
+    })
 }
 
 /// Adds each limit to the requests of the schedules that measure it, and returns the verdicts.

@@ -45,7 +45,11 @@ fn session(arguments: &UpArgs, verbose: u8) -> Result<Exit, Exit> {
         target: target.unwrap_or_else(|| default_target.into()),
         set,
         seed: Some(arguments.seed.unwrap_or_else(|| rand::random::<u32>().into())),
-        overrides: Overrides { cluster: arguments.cluster.clone(), ..Overrides::default() },
+        overrides: Overrides {
+            cluster: arguments.cluster.clone(),
+            processes: arguments.processes.clone(),
+            ..Overrides::default()
+        },
         ..RunRequest::default()
     };
     let mut plan = prepared(&request, arguments)?;

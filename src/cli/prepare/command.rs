@@ -106,6 +106,10 @@ pub(crate) fn reject_stored_shell(plan: &RunSpec) -> Result<(), String> {
             lines.extend(entry.lines().map(|line| format!("\n  | {}", text::plain(line))));
         }
     }
+    for (node, command) in &plan.target.start_commands {
+        let entry = format!("start of {node}: {command}");
+        lines.extend(entry.lines().map(|line| format!("\n  | {}", text::plain(line))));
+    }
     // A value that could be code stays visible, because the user is asked to trust it.
     let could_be_code =
         |value: &str| value.contains(|it: char| it.is_whitespace() || "$`".contains(it));

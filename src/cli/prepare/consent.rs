@@ -13,6 +13,7 @@ use splitbrain_containers::engine;
 use splitbrain_drivers as drivers;
 use splitbrain_faults::{FaultSpec, NodeState, Timing};
 use splitbrain_plan::{outlook, plan_file, stopped_containers};
+use splitbrain_spec::cluster::application::ApplicationAddress;
 use splitbrain_spec::{Clients, NodeSpec, PhaseSpec, RunSpec, Site, Survey, TargetSource, quoted};
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::{say, warn, wrap_beside};
@@ -96,6 +97,9 @@ pub fn ask(plan: &mut RunSpec, faults: Faults, yes: bool) -> Result<(), Exit> {
             (plan.request.overrides.cluster.failover, plan.target.traits.failover) =
                 (failover, failover);
         }
+    }
+    managers::require_known_programs(plan, faults)?;
+    if !is_unattended {
         confirm(plan, faults, &runtime)?;
     }
     // Pods are reached through their agents, which require consent.
@@ -141,7 +145,7 @@ fn survey(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), Exit> {
 
 /// Surveys an existing cluster, and fits the plan to its roles and to the login's permissions.
 pub(crate) fn fit_to_cluster(plan: &mut RunSpec, runtime: &Runtime) -> Result<(), String> {
-    runtime.block_on(discovery::survey(&mut plan.target))?;
+    runtime.block_on(discovery::survey_with_application(plan))?;
     // Each fault that a command injects is checked then. Planned ones are checked once, before a campaign's first run.
     if plan.command.is_some() {
         plan.target.survey.hazards = runtime.block_on(discovery::hazards(&plan.target));
@@ -303,6 +307,7 @@ fn announcement(
         ("processes", processes.filter(|_| is_planned)),
         ("signals to", signalled),
         ("operations", target.driver.is_some().then_some(rate)),
+        ("address", target.survey.application.as_ref().map(application_client)),
         ("command", plan.command.as_ref().map(|command| command.to_string())),
     ];
     let rows = cluster_rows(plan, programs, !(is_planned && has_no_partition))
@@ -317,6 +322,11 @@ fn announcement(
         "splitbrain: this {subject} affects an existing cluster and its users:{}",
         rows.collect::<String>()
     )
+}
+
+fn application_client(address: &ApplicationAddress) -> String {
+    let verbs = if address.allows_writes { "reads and writes" } else { "only reads" };
+    format!("one more client {verbs} at {}", address.hosts)
 }
 
 /// The rows of the announcement that `plan` adds to its faults and requests. The cluster is not surveyed.

@@ -139,6 +139,15 @@ pub struct Attachment {
     ipv6: String,
     #[serde(rename = "GlobalIPv6PrefixLen")]
     ipv6_prefix: u8,
+    #[serde(rename = "IPAMConfig", deserialize_with = "or_default")]
+    requested: RequestedAddress,
+}
+
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+struct RequestedAddress {
+    #[serde(rename = "IPv4Address")]
+    ipv4: String,
 }
 
 /// One address of a container.
@@ -188,6 +197,11 @@ impl Inspected {
         let named: Vec<Endpoint> =
             networks.iter().flat_map(|(network, it)| it.endpoints(network)).collect();
         if named.is_empty() { default.endpoints("").collect() } else { named }
+    }
+
+    /// Whether the engine has chosen one of its IPv4 addresses.
+    pub fn has_dynamic_address(&self) -> bool {
+        self.network_settings.networks.values().any(|it| it.ipv4 != it.requested.ipv4)
     }
 
     /// Its health check, unless it has none or that is disabled.

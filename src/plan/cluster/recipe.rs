@@ -119,6 +119,8 @@ pub struct Recipe {
     pub base: Layer,
     /// Of an existing cluster.
     pub applications: Vec<String>,
+    /// Of an existing cluster, by node.
+    pub start_commands: BTreeMap<String, String>,
     pub services: Services,
     pub(crate) roles: StatedRoles,
     /// What settings change, in the order of the file.

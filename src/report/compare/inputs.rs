@@ -286,6 +286,7 @@ impl Inputs {
             adopts_table: _,
             nodes,
             survey: _,
+            start_commands: _,
             applications,
             stack,
             errors,

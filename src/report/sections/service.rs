@@ -4,7 +4,9 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 use splitbrain_analysis::RunData;
-use splitbrain_analysis::explain::metrics::{ApplicationDowntime, ClassDowntime, Metrics};
+use splitbrain_analysis::explain::metrics::{
+    ApplicationDowntime, ClassDowntime, Metrics, ServiceDowntime,
+};
 use splitbrain_analysis::measure::downtime::Estimate;
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::response::MISSING;
@@ -29,6 +31,45 @@ pub(crate) fn sentence(data: &RunData, metrics: &Metrics) -> Option<String> {
         return None;
     }
     let Some(downtime) = &metrics.downtime else { return Some("not measured".into()) };
+    let servers = of_servers(data, metrics, downtime);
+    Some(match (&data.plan.target.survey.application, &metrics.address_downtime) {
+        (None, _) => servers,
+        (Some(_), None) => format!("{servers}; the application's address served no request"),
+        (Some(_), Some(address)) => with_address(data, address, downtime, servers),
+    })
+}
+
+/// Puts the downtime of the application's address before that of the servers.
+fn with_address(
+    data: &RunData,
+    address: &ServiceDowntime,
+    downtime: &ServiceDowntime,
+    servers: String,
+) -> String {
+    let (own, other) = (address.worst.time, downtime.worst.time);
+    let scope = if address.writes.is_none() { ", which got only reads," } else { "" };
+    let classes = address.reads.iter().chain(&address.writes);
+    let worst = classes.max_by_key(|it| it.total).filter(|_| !own.is_zero());
+    let clause = worst.map(|it| {
+        let place = place(data, it, address.faults);
+        format!("the application's address{scope} was down for {it}{place}")
+    });
+    match clause {
+        Some(clause) if own > other + RESOLUTION && other.is_zero() => {
+            format!("{clause}, while the servers were not")
+        }
+        Some(clause) if own > other + RESOLUTION => {
+            format!("{clause}, and the servers for {}", downtime.worst)
+        }
+        // Its single key is in one shard, and its reads say nothing about writes.
+        _ if own + RESOLUTION < other && address.writes.is_some() => servers,
+        Some(clause) => format!("{clause}; servers: {servers}"),
+        None if other.is_zero() && scope.is_empty() => servers,
+        None => format!("the application's address{scope} was never down; servers: {servers}"),
+    }
+}
+
+fn of_servers(data: &RunData, metrics: &Metrics, downtime: &ServiceDowntime) -> String {
     let all = downtime.writes.iter().chain(&downtime.reads);
     let (up, mut down): (Vec<_>, Vec<_>) = all.partition(|it| it.total.time.is_zero());
     let has_writes = down.iter().any(|it| it.class == Class::Write);
@@ -58,7 +99,7 @@ pub(crate) fn sentence(data: &RunData, metrics: &Metrics) -> Option<String> {
     clauses.extend(longer_failover(data, metrics).filter(|_| application.is_none()));
     // The first clause is about the application's side in either form.
     clauses[0].extend(health_checks(metrics));
-    Some(clauses.join("; "))
+    clauses.join("; ")
 }
 
 /// An emulated type cannot be updated once its register is lost, although the servers are up.
@@ -163,8 +204,11 @@ fn longer_failover(data: &RunData, metrics: &Metrics) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use splitbrain_analysis::judge::limits::{self, Held};
     use splitbrain_analysis::synthetic;
-    use splitbrain_checkers::history::{Name, Outcome};
+    use splitbrain_checkers::history::{Function, History, Name, Operation, Outcome, Time};
+    use splitbrain_spec::cluster::application::{APPLICATION, ApplicationAddress, Entry};
+    use splitbrain_spec::workload::expect::Expectation;
     use splitbrain_spec::{NodeRole, NodeSpec, Service, Site};
 
     use super::*;
@@ -225,6 +269,71 @@ mod tests {
         assert!(line.ends_with(" s in partition 2"), "{line}");
         data.plan.target.no_primary = true;
         assert_eq!(sentence(&data).unwrap(), "none", "a store without a leader has no failover");
+    }
+
+    /// The servers accept no write for 1.4 s. The address serves nothing for this time, from the second partition on.
+    fn with_address(entry: Entry, down: Duration, functions: &[Function]) -> RunData {
+        let mut data = rated(synthetic::stale_reads());
+        let (began, template) = (data.cluster.windows[1].began, data.history.operations[0].clone());
+        let times = (0..500).map(|it| Time(0) + it * Duration::from_millis(50));
+        let requests = times.flat_map(|invoke| functions.iter().map(move |f| (invoke, f.clone())));
+        let operation = |(invoke, f): (Time, Function)| Operation {
+            node: Some(APPLICATION.into()),
+            f,
+            invoke,
+            complete: Some(invoke + Duration::from_millis(1)),
+            outcome: if (began..began + down).contains(&invoke) {
+                Outcome::Info
+            } else {
+                Outcome::Ok
+            },
+            intended: None,
+            ..template.clone()
+        };
+        let (operations, end) = (requests.map(operation).collect(), data.history.end);
+        data.measurements.application = History { operations, end, nemesis: Vec::new() };
+        let (hosts, entries) = (String::new(), vec![entry]);
+        data.plan.target.survey.application =
+            Some(ApplicationAddress { hosts, entries, allows_writes: true });
+        data.clone()
+    }
+
+    #[test]
+    fn the_applications_address_comes_first_and_is_limited_unless_it_is_one_member() {
+        let (proxy, member) =
+            (Entry::Proxy("127.0.0.1:1".parse().unwrap()), Entry::Member("n1".into()));
+        let (long, both) = (Duration::from_secs(4), [Function::Read, Function::Write]);
+        let Ok(Expectation::Limit(limit)) = "downtime<3s".parse() else { panic!("a limit") };
+        for (entry, down, functions, start, held) in [
+            (
+                &proxy,
+                long,
+                &both[..],
+                "the application's address was down for 4 s in partition 2, and the servers for 1.",
+                Held::Invalid,
+            ),
+            (&member, long, &both, "the application's address was down for 4 s", Held::Valid),
+            (
+                &proxy,
+                long / 2,
+                &both,
+                "the application's address was down for 2 s in partition 2; servers: no node",
+                Held::Valid,
+            ),
+            (
+                &proxy,
+                long,
+                &both[..1],
+                "the application's address, which got only reads, was down for 4 s",
+                Held::Invalid,
+            ),
+            (&proxy, long, &[], "no node accepted writes", Held::Unknown),
+        ] {
+            let data = with_address(entry.clone(), down, functions);
+            let line = sentence(&data).unwrap();
+            assert!(line.starts_with(start), "{line}");
+            assert_eq!(limits::judge(&limit, &data).result, held, "{line}");
+        }
     }
 
     /// A Compose project with these further containers, which the second partition puts beside `neighbour`, or else on

@@ -5,7 +5,6 @@
 
 use std::io;
 use std::sync::Arc;
-use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use futures::future::{OptionFuture, join, join_all};
@@ -18,9 +17,9 @@ use splitbrain_store::{LeaderSample, RunFolder};
 use splitbrain_support::clock::Clock;
 use splitbrain_support::moves::AddressBook;
 use splitbrain_targets::driver::{Cluster, Driver, Node};
-use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
+use super::background::Background;
 use super::feed::Feed;
 
 /// Drivers whose `primary` keeps no state and asks only the nodes that it is given.
@@ -53,7 +52,7 @@ const TRIGGERS: Pauses = Pauses(Duration::from_millis(25), Duration::from_millis
 
 /// Samples until it is dropped.
 pub struct LeaderSampler {
-    running: Option<(oneshot::Sender<()>, JoinHandle<()>)>,
+    _task: Option<Background>,
 }
 
 impl LeaderSampler {
@@ -81,7 +80,7 @@ impl LeaderSampler {
                     || has_command
                     || !target.has_driver("external") && !target.nodes.has_storage())
         });
-        let Some(driver) = driver else { return Ok(LeaderSampler { running: None }) };
+        let Some(driver) = driver else { return Ok(LeaderSampler { _task: None }) };
         let mut cluster = drivers::cluster(target);
         cluster.surroundings.logs = Some(folder.driver_logs());
         let pauses = match target.is_attached() {
@@ -98,34 +97,12 @@ impl LeaderSampler {
         };
         let singly = has_command || ASK_SINGLY.contains(&target.driver_name());
         let folder = folder.clone();
-        let (stop, stopped) = oneshot::channel();
-        let work = move || {
-            let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
-                Ok(runtime) => runtime,
-                Err(error) => return tracing::warn!("cannot sample the leader: {error}"),
-            };
+        let task = async move || {
             let keep = |scope: Scope, sample: LeaderSample| record(&feed, &folder, scope, &sample);
-            runtime.block_on(async move {
-                let sampler = Sampler { driver: &*driver, cluster, clock, pauses, keep: &keep };
-                tokio::select! {
-                    () = sampler.run(singly, has_primary) => {}
-                    _ = stopped => {}
-                }
-            });
-            runtime.shutdown_background();
+            let sampler = Sampler { driver: &*driver, cluster, clock, pauses, keep: &keep };
+            sampler.run(singly, has_primary).await;
         };
-        let thread = thread::Builder::new().name("leaders".into()).spawn(work)?;
-        Ok(LeaderSampler { running: Some((stop, thread)) })
-    }
-}
-
-impl Drop for LeaderSampler {
-    fn drop(&mut self) {
-        if let Some((stop, thread)) = self.running.take() {
-            drop(stop);
-            // A panic has been printed, and costs only the lane.
-            let _ = thread.join();
-        }
+        Ok(LeaderSampler { _task: Some(Background::start("leaders", task)?) })
     }
 }
 

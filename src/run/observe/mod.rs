@@ -1,5 +1,7 @@
 //! Records what happens during a run: the history, leaders, logs, settings and versions.
 
+pub(crate) mod application;
+mod background;
 pub(crate) mod feed;
 pub(crate) mod final_health;
 pub mod leaders;

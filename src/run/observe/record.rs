@@ -20,10 +20,10 @@ use splitbrain_support::secrets::Secrets;
 
 use super::feed::{self, Feed};
 use super::masking::mask_error;
+use super::request_log::{RequestLog, Sent};
 
 /// In bytes. Of a longer error, such as a whole web page, only the ends are stored.
 const LONGEST_ERROR: usize = 4096;
-use super::request_log::{RequestLog, Sent};
 
 /// The open history of a run; shared by all threads.
 #[derive(Debug)]
@@ -111,6 +111,11 @@ impl Recorder {
     /// the first operation.
     pub(crate) fn prepare(&self, requests: PathBuf, secrets: &Arc<Secrets>) {
         self.requests.get_or_init(|| RequestLog::new(requests, Arc::clone(secrets)));
+        self.mask(secrets);
+    }
+
+    /// Sets the secrets that are masked in errors.
+    pub(crate) fn mask(&self, secrets: &Arc<Secrets>) {
         if !secrets.is_empty() {
             self.secrets.get_or_init(|| Arc::clone(secrets));
         }

@@ -43,7 +43,9 @@ impl Timeline<'_> {
         };
         let command =
             self.has_command_failed_early().then(|| "the command had already failed".to_string());
-        let known = voters.or(command).map(no_fault);
+        let address = self.address_failure.filter(|_| plan.limits_application_downtime());
+        let address = address.map(|it| format!("the application's address serves nothing: {it}"));
+        let known = voters.or(command).or(address).map(no_fault);
         let functions = || self.controller.function_failure().map(no_fault);
         known.or_else(|| self.controller.write_failure()).or_else(functions).or_else(baseline)
     }

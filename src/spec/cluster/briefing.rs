@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use splitbrain_support::{duration, proxies, text};
 
-use crate::{NodeRole, PhaseSpec, RunSpec, TargetSpec};
+use crate::{NodeRole, Partition, PhaseSpec, RunSpec, TargetSpec};
 
 /// Something that can make a run unknown, or limit a pass.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -128,10 +128,8 @@ impl TargetSpec {
             let problem = format!("{}, so a partition there cannot be verified", link.cause);
             add(Topic::Links, problem, &link.fix);
         }
-        // A leader that needs votes steps down regardless of its other connections.
-        let has_voters = survey.health.reports().any(|(_, it)| it.roles.votes);
-        let may_lack_manager = survey.managers.is_empty() && self.traits.failover != Some(false);
-        if !survey.bypasses.is_empty() && may_lack_manager && !has_voters {
+        let may_lack_manager = !survey.explains_failovers() && self.traits.failover != Some(false);
+        if !survey.bypasses.is_empty() && may_lack_manager {
             let problem = format!(
                 "several nodes are connected to {}, which could be a failover manager. The run is unknown \
                  if an isolated leader keeps accepting writes and is not replaced",
@@ -165,6 +163,20 @@ impl RunSpec {
             && !self.names_clients()
             && nodes > 1
             && open.len() == nodes * (nodes - 1) / 2
+    }
+
+    /// Whether it may isolate the leader while a program that could be a failover manager reaches both sides.
+    pub fn has_unexplained_bypass(&self) -> bool {
+        let (survey, mut phases) = (&self.target.survey, self.workload.phases.iter());
+        let primaries = survey.health.primaries();
+        let may_isolate_leader = |shape: &Partition| match shape {
+            Partition::IsolateReplica => false,
+            Partition::IsolateNode(node) => primaries.contains(&node.as_str()),
+            _ => !primaries.is_empty(),
+        };
+        self.target.is_failover_unknown()
+            && !survey.bypasses.is_empty()
+            && phases.any(|phase| phase.shapes().iter().any(may_isolate_leader))
     }
 
     /// Whether its length or its outcome depends on a failover of which the cluster cannot tell.

@@ -7,6 +7,7 @@ use splitbrain_checkers::history::Name;
 use splitbrain_support::text;
 use splitbrain_targets::hazards::Hazard;
 
+use super::application::ApplicationAddress;
 use super::briefing::Topic;
 use super::health::Health;
 use crate::command::with_command;
@@ -36,6 +37,9 @@ pub struct Survey {
     pub health: Health,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub neighbours: Vec<Neighbour>,
+    /// `None` without a URL or without clients, and in the plans up to 926c9e73.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub application: Option<ApplicationAddress>,
     /// The names of the neighbours that connect several nodes, and are not known to be applications.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub bypasses: Vec<String>,
@@ -109,6 +113,11 @@ pub enum Reach {
 }
 
 impl Survey {
+    /// Whether it is known what replaces a leader. One that needs votes steps down regardless of its connections.
+    pub fn explains_failovers(&self) -> bool {
+        !self.managers.is_empty() || self.health.reports().any(|(_, it)| it.roles.votes)
+    }
+
     /// `the sentinels A and B, and the replica C`. `None` if no such member is missing.
     fn members(&self, is_meant: impl Fn(&MissingMember) -> bool) -> Option<String> {
         let mut missing = Vec::from_iter(self.missing.iter().filter(|it| is_meant(it)));

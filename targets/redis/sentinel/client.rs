@@ -185,8 +185,13 @@ impl SentinelClient {
     /// The named server may be a replica that accepts writes: a link in a chain, or a deposed primary.
     async fn open_primary(&self) -> Result<Server, String> {
         let time = self.cluster.surroundings.time_to_connect();
-        let mut named = self.locator.primary(&self.cluster, &self.node.name, time).await?;
-        let mut hops = if self.locator.sentinels.is_some() { 0 } else { self.cluster.nodes.len() };
+        let is_pinned = self.cluster.has_pinned_clients();
+        let mut named = match is_pinned {
+            true => self.node.endpoint(PORT).to_string(),
+            false => self.locator.primary(&self.cluster, &self.node.name, time).await?,
+        };
+        let follows_replicas = !is_pinned && self.locator.sentinels.is_none();
+        let mut hops = if follows_replicas { self.cluster.nodes.len() } else { 0 };
         loop {
             let address = self.resolve(node_address(&self.cluster, named)).await?;
             refuse_across_a_cut(&self.cluster, &self.node.name, &address)?;

@@ -36,9 +36,14 @@ impl Cluster {
         cluster
     }
 
-    /// `kind` is `primary`, `replica`, `all` or `proxy`.
+    /// `kind` is `primary`, `replica`, `all`, `proxy` or `pooler`.
     pub fn url(&self, kind: &str) -> String {
         self.script(&format!("url {kind}")).trim_end().into()
+    }
+
+    /// The flags that let a run restart plain processes. Empty for other deployments.
+    pub fn start_flags(&self) -> String {
+        self.script("flags")
     }
 
     /// Starts the member that is down, or lets the login see the hidden one.

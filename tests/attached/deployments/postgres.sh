@@ -42,6 +42,26 @@ create_database() {
     [ "$oddity" = hidden ] || reveal
 }
 
+start_pooler() {
+    mkdir pooler
+    echo '"app" ""' >pooler/users
+    cat >pooler/pgbouncer.ini <<END
+[databases]
+shop = host=$(host_of 1) port=$(own_port 1)
+[pgbouncer]
+listen_addr = *
+listen_port = $PROXY_PORT
+unix_socket_dir =
+auth_type = trust
+auth_file = users
+pool_mode = transaction
+server_login_retry = 8
+END
+    define pooler "$PROXY_PORT:$PROXY_PORT" pgbouncer pgbouncer.ini
+    up pooler
+    await bash -c ": </dev/tcp/127.0.0.1/$PROXY_PORT"
+}
+
 url() {
     local login=app
     [ "$oddity" != password ] || login=app:$ENCODED_PASSWORD

@@ -106,6 +106,9 @@ fn short_timers(limit: &Limit, run: &RunData) -> Option<String> {
 
 /// What the limit leaves out, although its name suggests that it counts.
 fn omission(limit: &Limit, run: &RunData, scope: &Scope) -> Option<String> {
+    if limit.figure.quantity == Quantity::Downtime {
+        return downtime::omission(run, scope);
+    }
     if run.cluster.windows.is_empty() || !limit.figure.may_count_stopped() || limit.omits_faults() {
         return None;
     }

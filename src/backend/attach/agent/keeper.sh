@@ -124,13 +124,17 @@ for family in iptables ip6tables; do
     remove $family mangle SPLITBRAIN_QUEUES
 done
 remove iptables nat SPLITBRAIN_NAT
-# Starts the stopped units and containers. The argument replaces a splitbrain that is no longer at its path.
+# Starts the stopped units, processes and containers. The argument replaces a splitbrain that is no longer at its path.
 for record in "${0%/*}"/stopped-*; do
     [ -e "$record" ] || continue
     { read -r name; read -r socket; read -r id; read -r started; read -r program; } <"$record"
     if [ "$socket" = systemd ]; then
         systemctl reset-failed "$name" 2>/dev/null
         systemctl start --no-block "$name" && rm "$record" && echo "started $name"
+        continue
+    fi
+    if [ "$socket" = command ]; then
+        sh "${0%/*}/launch-$name" && rm "$record" && echo "started $name"
         continue
     fi
     [ -x "$program" ] || program=${1:-splitbrain}
@@ -298,6 +302,7 @@ go-on)
     ;;
 # KEY: records a container that the cleanup must start. Reads five lines: its name, the engine's
 # socket, its ID, its start time, and the path of splitbrain. For a unit, they are its name, `systemd`, and three empty ones.
+# For a plain process, they are its node, `command`, and three empty ones.
 stopped)
     as_owner
     timeout 20 cat >"$here/record" || fail 5 "cannot write to $here"
@@ -308,6 +313,18 @@ stopped)
 started)
     as_owner
     rm -f "$here/stopped-$1"
+    ;;
+# NODE SIZE: saves the script that starts a plain process. Reads its SIZE bytes from standard input.
+launcher)
+    as_owner
+    timeout 20 cat >"$here/record" || fail 5 "cannot write to $here"
+    [ "$(wc -c <"$here/record")" -eq "$2" ] || fail 5 "the script arrived truncated"
+    mv "$here/record" "$here/launch-$1" || fail 5 "cannot write to $here"
+    ;;
+# NODE: runs that script.
+launch)
+    as_owner
+    sh "$here/launch-$1" || fail 5 "cannot start $1"
     ;;
 # Prints `NAMESPACE NAME SOCKET` for each such record on this host.
 containers)

@@ -177,6 +177,18 @@ pub(crate) async fn require_free(machine: &dyn Machine) -> Result<(), KeeperErro
     }
 }
 
+/// Fails if a run that is still alive holds the network of this host.
+///
+/// # Errors
+/// Which run that is.
+pub async fn require_free_host() -> Result<(), String> {
+    // Without this directory, nobody has to be asked for root's rights.
+    if !Path::new(node_agent::ROOT).exists() {
+        return Ok(());
+    }
+    require_free(&LocalMachine::new()).await.map_err(|error| error.to_string())
+}
+
 fn lives(held: &Held) -> bool {
     held.silent <= HEARD && !is_gone(&held.owner)
 }

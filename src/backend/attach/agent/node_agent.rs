@@ -46,10 +46,10 @@ pub enum KeeperError {
     #[error("this run no longer holds {machine}: {reason}. Its rules have been removed")]
     Lost { machine: String, reason: String },
     #[error(
-        "`kill`, `stop` and `restart` require a supervisor that restarts the node and \
-         runs nothing else:\n\
+        "`kill`, `stop` and `restart` require a supervisor that runs only the node, or a \
+         start command:\n\
          {0}\n\
-         `partition` and `pause` do not need one"
+         `partition` and `pause` need neither"
     )]
     Unattended(String),
     #[error("{verb} on {machine}: {complaint}")]

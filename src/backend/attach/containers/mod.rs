@@ -122,6 +122,12 @@ impl Project {
         Ok(Some(Project { engine, containers }))
     }
 
+    /// Whether the engine may give the node another address at its next start.
+    pub fn has_dynamic_address(&self, node: &NodeSpec) -> bool {
+        let index = self.containers.iter().position(|it| it.0 == *node);
+        index.is_some_and(|it| self.containers[self.owner(it)].2.has_dynamic_address())
+    }
+
     /// Why the selected nodes cannot be killed or stopped, with one reason for each.
     pub fn unstoppable(&self, clients: Clients, is_hit: impl Fn(&NodeSpec) -> bool) -> Vec<String> {
         let all = &self.containers;

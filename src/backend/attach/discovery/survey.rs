@@ -143,7 +143,17 @@ pub async fn survey(target: &mut TargetSpec) -> Result<(), String> {
         open_links,
         ..Survey::default()
     };
+    accept_clients(target);
     Ok(())
+}
+
+/// If the cluster explains its failovers, the programs that connect several nodes are its applications. A server or a
+/// coordinator that is no node is no neighbour, and stays a bypass.
+fn accept_clients(TargetSpec { survey, applications, .. }: &mut TargetSpec) {
+    if survey.explains_failovers() {
+        let is_client = |name: &mut String| survey.neighbours.iter().any(|it| it.name == *name);
+        applications.extend(survey.bypasses.extract_if(.., is_client));
+    }
 }
 
 /// `None` for a driver that works with any store.

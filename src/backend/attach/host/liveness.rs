@@ -36,6 +36,9 @@ impl AttachedCluster {
 
     /// Reports the servers that are gone or were replaced since `before`, on the monitor's clock.
     pub(crate) async fn report_exits(&self, before: &[Option<Sighting>], monitor: &Monitor) {
+        for server in self.servers.get().into_iter().flatten() {
+            server.unexplained_restarts().await.into_iter().for_each(|it| _ = monitor.exited(it));
+        }
         let each = before.iter().enumerate().map(|(number, it)| self.exit(number, it.as_ref()));
         for exit in join_all(each).await.into_iter().flatten() {
             monitor.exited(exit);

@@ -7,6 +7,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use splitbrain_faults::{Server, StillDown};
 use splitbrain_spec::{NodeSpec, Site};
+use splitbrain_store::processes::{ExitStatus, Observed};
 use splitbrain_support::moves::Moves;
 use splitbrain_support::netns;
 use tokio::sync::watch;
@@ -33,8 +34,18 @@ const WATCH_PAUSE: Duration = Duration::from_millis(500);
 /// A node and the keeper of its machine.
 pub struct AttachedServer {
     place: Arc<Place>,
-    supervisor: Option<Supervisor>,
+    supervisor: Option<Arc<dyn Supervisor>>,
     down: Mutex<Option<Down>>,
+    lineage: Mutex<Lineage>,
+}
+
+/// The main processes that a server with a supervisor has had.
+#[derive(Default)]
+struct Lineage {
+    /// `None` while a fault holds it down.
+    current: Option<u32>,
+    /// Its replacements that no fault explains.
+    unexplained: Vec<ExitStatus>,
 }
 
 /// A server that a fault holds down.
@@ -85,15 +96,15 @@ impl Place {
     /// See [`Down::returning`].
     async fn return_of(
         self: Arc<Place>,
-        supervisor: Supervisor,
+        supervisor: Arc<dyn Supervisor>,
         had_address: bool,
         mut is_released: watch::Receiver<bool>,
     ) -> io::Result<Option<Instant>> {
         let mut early = None;
         while early.is_none() && timeout(WATCH_PAUSE, is_released.changed()).await.is_err() {
-            early = supervisor.process().await.ok().flatten().map(|_| Instant::now());
+            early = supervisor.process(self.keeper()).await.ok().flatten().map(|_| Instant::now());
         }
-        self.back(supervisor, had_address).await?;
+        self.back(&*supervisor, had_address).await?;
         self.relocation.arrive(&self.node.name).await.map_err(io::Error::other)?;
         Ok(early)
     }
@@ -101,10 +112,10 @@ impl Place {
     /// Waits until the server listens again, and its rules are in place.
     ///
     /// The error is [`StillDown`] only if the server stayed down.
-    async fn back(&self, supervisor: Supervisor, had_address: bool) -> io::Result<()> {
+    async fn back(&self, supervisor: &dyn Supervisor, had_address: bool) -> io::Result<()> {
         let (ended, name, mut followed) = (Instant::now(), &self.node.name, None);
         loop {
-            let (is_down, why) = match self.state(&supervisor, had_address, &mut followed).await {
+            let (is_down, why) = match self.state(supervisor, had_address, &mut followed).await {
                 Ok(State::Up) => return Ok(()),
                 Ok(State::Moved) => {
                     let ip = self.node.ip;
@@ -115,7 +126,7 @@ impl Place {
                 }
                 Ok(State::Down(why)) => (true, why),
                 // A server in a crash loop may exit while it is inspected.
-                Err(why) if supervisor.process().await == Ok(None) => (true, why),
+                Err(why) if supervisor.process(self.keeper()).await == Ok(None) => (true, why),
                 Err(why) => (false, why),
             };
             if ended.elapsed() >= BACK_WITHIN {
@@ -135,11 +146,11 @@ impl Place {
     /// Also moves the rules to the network namespace of the server, unless that process was `followed` before.
     async fn state(
         &self,
-        supervisor: &Supervisor,
+        supervisor: &dyn Supervisor,
         had_address: bool,
         followed: &mut Option<u32>,
     ) -> Result<State, String> {
-        let Some(process) = supervisor.process().await? else {
+        let Some(process) = supervisor.process(self.keeper()).await? else {
             return Ok(State::Down(format!("{supervisor} is not running")));
         };
         // A new process may not have left this network namespace yet.
@@ -172,7 +183,7 @@ impl AttachedServer {
     /// `keeper` is an index into `keepers`. Without a `supervisor` the server cannot be killed or stopped.
     pub fn new(
         node: &NodeSpec,
-        supervisor: Option<Supervisor>,
+        supervisor: Option<Arc<dyn Supervisor>>,
         keepers: &Arc<Vec<Keeper>>,
         keeper: usize,
         relocation: &Arc<Relocation>,
@@ -180,7 +191,24 @@ impl AttachedServer {
         let (node, keepers, relocation) =
             (node.clone(), Arc::clone(keepers), Arc::clone(relocation));
         let place = Arc::new(Place { node, keepers, keeper, relocation });
-        AttachedServer { place, supervisor, down: Mutex::default() }
+        AttachedServer { place, supervisor, down: Mutex::default(), lineage: Mutex::default() }
+    }
+
+    /// Looks up the main process, and notes if it is not the last one.
+    pub async fn note_process(&self) {
+        let Some(supervisor) = &self.supervisor else { return };
+        if let Ok(Some(process)) = supervisor.process(self.place.keeper()).await {
+            self.lineage().follow(process);
+        }
+    }
+
+    /// The restarts since the last call that no fault explains.
+    pub async fn unexplained_restarts(&self) -> Vec<Observed> {
+        if self.down().is_none() {
+            self.note_process().await;
+        }
+        let statuses = std::mem::take(&mut self.lineage().unexplained);
+        statuses.into_iter().map(|it| Observed::new(self.place.node.name.clone(), it)).collect()
     }
 
     async fn pause(&self) -> Result<(), KeeperError> {
@@ -194,35 +222,45 @@ impl AttachedServer {
         keeper.pause(&self.place.node.name, &processes).await
     }
 
-    fn supervisor(&self) -> io::Result<&Supervisor> {
-        self.supervisor
-            .as_ref()
-            .ok_or_else(|| io::Error::other("no unit could start the server again"))
+    fn supervisor(&self) -> io::Result<&Arc<dyn Supervisor>> {
+        let missing = || io::Error::other("nothing could start the server again");
+        self.supervisor.as_ref().ok_or_else(missing)
     }
 
-    /// Stops the unit, and kills a server that takes too long. Returns whether it exited by itself.
+    /// Stops the server, and kills one that takes too long. Returns whether it exited by itself.
     async fn end(&self, is_graceful: bool) -> io::Result<bool> {
-        let (supervisor, place) = (self.supervisor()?, &self.place);
-        let Some(process) = supervisor.process().await.map_err(io::Error::other)? else {
+        let (supervisor, place, keeper) = (self.supervisor()?, &self.place, self.place.keeper());
+        let Some(process) = supervisor.process(keeper).await.map_err(io::Error::other)? else {
             return match self.down().is_some() {
                 true => Ok(true),
                 false => Err(io::Error::other(format!("{supervisor} is not running"))),
             };
         };
+        self.lineage().end(process);
         let had_address = place.has_address().await.map_err(io::Error::other)?;
         if place.has_network() {
-            place.keeper().outlive_node().await.map_err(io::Error::other)?;
+            keeper.outlive_node().await.map_err(io::Error::other)?;
         }
-        let noted = place.keeper().note_stopped(place.node.name.to_string(), supervisor.record());
-        noted.await.map_err(io::Error::other)?;
+        let record = supervisor.record(keeper, process).await.map_err(io::Error::other)?;
+        keeper.note_stopped(place.node.name.to_string(), record).await.map_err(io::Error::other)?;
         place.relocation.depart(&place.node.name);
+        let exits_within = async |limit: Duration| {
+            let deadline = Instant::now() + limit;
+            while !supervisor.has_exited(keeper, process).await {
+                if Instant::now() >= deadline {
+                    return false;
+                }
+                sleep(PAUSE).await;
+            }
+            true
+        };
         if is_graceful {
-            supervisor.stop().await.map_err(io::Error::other)?;
+            supervisor.stop(keeper, process).await.map_err(io::Error::other)?;
         }
-        let has_exited = is_graceful && has_ended(supervisor, STOPS_WITHIN).await;
+        let has_exited = is_graceful && exits_within(STOPS_WITHIN).await;
         if !has_exited {
-            supervisor.kill().await.map_err(io::Error::other)?;
-            if !has_ended(supervisor, KILLED_WITHIN).await {
+            supervisor.kill(keeper, process).await.map_err(io::Error::other)?;
+            if !exits_within(KILLED_WITHIN).await {
                 return Err(io::Error::other(format!(
                     "process {process} did not exit after SIGKILL"
                 )));
@@ -231,7 +269,8 @@ impl AttachedServer {
         // A kill may have interrupted a stop.
         self.down().get_or_insert_with(|| {
             let (is_released, receiver) = watch::channel(false);
-            let returning = Arc::clone(place).return_of(supervisor.clone(), had_address, receiver);
+            let returning =
+                Arc::clone(place).return_of(Arc::clone(supervisor), had_address, receiver);
             Down { is_released, returning: tokio::spawn(returning) }
         });
         Ok(has_exited)
@@ -240,18 +279,22 @@ impl AttachedServer {
     fn down(&self) -> MutexGuard<'_, Option<Down>> {
         self.down.lock().unwrap_or_else(PoisonError::into_inner)
     }
+
+    fn lineage(&self) -> MutexGuard<'_, Lineage> {
+        self.lineage.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
-/// It also waits for a process that systemd started before the stop reached it.
-async fn has_ended(supervisor: &Supervisor, within: Duration) -> bool {
-    let deadline = Instant::now() + within;
-    while matches!(supervisor.process().await, Ok(Some(_))) {
-        if Instant::now() >= deadline {
-            return false;
-        }
-        sleep(PAUSE).await;
+impl Lineage {
+    fn follow(&mut self, new: u32) {
+        let old = self.current.replace(new).filter(|old| *old != new);
+        self.unexplained.extend(old.map(|old| ExitStatus::Restarted { old, new }));
     }
-    true
+
+    fn end(&mut self, process: u32) {
+        self.follow(process);
+        self.current = None;
+    }
 }
 
 #[async_trait]
@@ -282,10 +325,17 @@ impl Server for AttachedServer {
 
     async fn start(&self) -> io::Result<Option<Instant>> {
         let Some(Down { is_released, returning }) = self.down().take() else { return Ok(None) };
+        let (supervisor, keeper, name) =
+            (self.supervisor()?, self.place.keeper(), &self.place.node.name);
+        if supervisor.prepare_start().await {
+            self.place.relocation.expect(name).await.map_err(io::Error::other)?;
+        }
         is_released.send_replace(true);
-        self.supervisor()?.start().await.map_err(io::Error::other)?;
+        supervisor.start(keeper).await.map_err(io::Error::other)?;
         // From here on, the unit's own policy applies again.
-        self.place.keeper().note_started(&self.place.node.name).await.map_err(io::Error::other)?;
-        returning.await?
+        keeper.note_started(name).await.map_err(io::Error::other)?;
+        let early = returning.await??;
+        self.note_process().await;
+        Ok(early)
     }
 }

@@ -73,6 +73,14 @@ pub trait Filter: Send + Sync {
         false
     }
 
+    /// Extends the [rules](Filter::rules) to the cgroup in which systemd is about to start this node.
+    ///
+    /// # Errors
+    /// If that cannot be created.
+    async fn expect(&mut self, _node: &Name, _: &[Keeper]) -> Result<(), KeeperError> {
+        Ok(())
+    }
+
     /// Makes sure that the nodes can be cut off.
     ///
     /// # Errors
@@ -116,6 +124,8 @@ pub struct Restart {
     /// Its first process.
     pub was: u32,
     pub is: u32,
+    /// Whether the rules applied to it from its start.
+    pub was_confined: bool,
 }
 
 /// A text for `iptables-restore --noflush` that replaces our chain.

@@ -198,6 +198,17 @@ impl Firewall {
         clients.switch(clock, self.apply(&mut state)).await
     }
 
+    /// See [`Filter::expect`].
+    ///
+    /// # Errors
+    /// If that fails, or a rule is refused.
+    pub async fn expect(&self, node: &Name) -> Result<(), KeeperError> {
+        let mut update = self.update().await;
+        update.count().await?;
+        update.filter().expect(node, &self.keepers).await?;
+        update.apply().await
+    }
+
     /// Puts servers that were started again where the rules see them. Returns a sentence for each.
     ///
     /// # Errors
@@ -210,16 +221,17 @@ impl Firewall {
             return Ok(Vec::new());
         }
         let escape = |it: &Restart| Escape { node: it.node.clone(), was_quarantined: false };
-        state.restarts.extend(restarts.iter().map(escape));
+        let escaped = || restarts.iter().filter(|it| !it.was_confined);
+        state.restarts.extend(escaped().map(escape));
         if !state.blocked.is_empty() {
             state.count(&self.keepers).await?;
         }
         self.apply(&mut state).await?;
         let now = clock.now();
-        let told = |Restart { node, was, is }: &Restart| {
+        let told = |Restart { node, was, is, .. }: &Restart| {
             format!("{node} was restarted at {now} or shortly before (process {was} -> {is})")
         };
-        for restart in &restarts {
+        for restart in escaped() {
             let is_affected = |link: &Link| [&link.from, &link.to].contains(&&restart.node);
             if state.blocked.links().iter().any(is_affected) {
                 state.findings.doubts.push(format!(

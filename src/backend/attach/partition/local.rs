@@ -15,10 +15,13 @@
 mod rules;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use async_trait::async_trait;
 pub use rules::MASK;
+use splitbrain_checkers::history::Name;
 use splitbrain_checkers::partition::Link;
 use splitbrain_faults::kinds::partition::ruleset::Ruleset;
 use splitbrain_sandbox::{Family, PROBE_PORT};
@@ -40,10 +43,22 @@ struct Member {
     server: Server,
     /// Not empty. The first is the server's.
     groups: Vec<Group>,
+    /// The cgroup of its unit, with its inode, once a fault has restarted it.
+    unit: Option<(Group, u64)>,
     plan: NodeSpec,
 }
 
 impl Member {
+    /// Every cgroup whose packets are this node's.
+    fn cgroups(&self) -> impl Iterator<Item = &Group> {
+        self.groups.iter().chain(self.unit.iter().map(|(group, _)| group))
+    }
+
+    /// Whether the rules have covered its unit throughout. A rule does not follow a cgroup that is created anew.
+    fn is_unit_covered(&self) -> bool {
+        self.unit.as_ref().is_some_and(|(group, known)| inode(group) == Some(*known))
+    }
+
     /// Its server as it is now. One that was started again may take no clients before it has heard its
     /// peers: until then any port at which it took connections tells who it is, and all still count.
     fn now(&self, sockets: &[Socket], parents: &BTreeMap<u32, u32>) -> Option<Server> {
@@ -104,8 +119,12 @@ impl LocalFilter {
             servers = again;
         }
         let members = servers.into_iter().zip(groups).zip(nodes);
-        let members =
-            members.map(|((server, groups), plan)| Member { server, groups, plan: plan.clone() });
+        let members = members.map(|((server, groups), plan)| Member {
+            server,
+            groups,
+            unit: None,
+            plan: plan.clone(),
+        });
         let mut filter = LocalFilter::of(members.collect(), keeper.families().to_vec());
         filter.clean_ports(keeper).await?;
         let sockets = keeper.sockets().await?;
@@ -150,6 +169,7 @@ impl LocalFilter {
             Member {
                 server,
                 groups: vec![Group { folder: path.clone(), path }],
+                unit: None,
                 plan: plan.clone(),
             }
         };
@@ -232,12 +252,27 @@ impl Filter for LocalFilter {
     }
 
     fn omit_removed_cgroups(&mut self) -> bool {
-        let groups = self.members.iter().flat_map(|member| &member.groups);
+        let groups = self.members.iter().flat_map(Member::cgroups);
         let removed = groups.filter(|it| !Path::new(&it.folder).exists());
         let removed = BTreeSet::from_iter(removed.map(|it| it.path.clone()));
         let has_changed = removed != self.removed_groups;
         self.removed_groups = removed;
         has_changed
+    }
+
+    /// systemd adopts a cgroup that exists already, so the rules can name it before the first packet.
+    async fn expect(&mut self, node: &Name, keepers: &[Keeper]) -> Result<(), KeeperError> {
+        let Some(member) = self.members.iter_mut().find(|it| it.server.name == *node) else {
+            return Ok(());
+        };
+        let Group { folder, path } = &member.groups[0];
+        let parent = |path: &str| path.rsplit_once('/').map(|(parent, _)| parent.to_string());
+        // Without a parent, systemd does not manage this hierarchy.
+        let Some((folder, path)) = parent(folder).zip(parent(path)) else { return Ok(()) };
+        keepers[0].ask(&["mkdir", "-p", "-m", "755", &folder]).await?;
+        let group = Group { folder, path };
+        member.unit = inode(&group).map(|inode| (group, inode));
+        Ok(())
     }
 
     /// A node that is not there is left as it was: it may come back.
@@ -259,11 +294,13 @@ impl Filter for LocalFilter {
             if is_stale || server.processes.iter().any(|process| !known.contains(process)) {
                 let (groups, moved) = keeper.groups(&server.name, &server.processes).await?;
                 member.groups = groups;
+                let was_confined = member.is_unit_covered();
                 // Those that were started by one in the group are in it.
                 restarts.extend(moved.first().map(|is| Restart {
                     node: server.name.clone(),
                     was: known[0],
                     is: *is,
+                    was_confined,
                 }));
             }
             member.server = server;
@@ -277,6 +314,10 @@ impl Filter for LocalFilter {
         self.left = self.old.intersection(&now).cloned().collect();
         Ok(restarts)
     }
+}
+
+fn inode(group: &Group) -> Option<u64> {
+    fs::metadata(&group.folder).ok().map(|it| it.ino())
 }
 
 async fn find(nodes: &[NodeSpec], keeper: &Keeper) -> Result<Vec<Server>, KeeperError> {
@@ -297,13 +338,14 @@ mod tests {
     /// Two nodes, n1 with a second port; n1 had opened a connection to n2 before.
     fn filter() -> LocalFilter {
         let member = |number: u16, ports: &[u16]| {
-            let name: splitbrain_checkers::history::Name = format!("n{number}").into();
+            let name: Name = format!("n{number}").into();
             let listeners = ports.iter().map(|port| (Protocol::Tcp, end("127.0.0.1", *port)));
             let processes = vec![number.into()];
             let path = format!("user.slice/a\\x2d/splitbrain-{name}");
             Member {
                 server: Server { name: name.clone(), processes, listeners: listeners.collect() },
                 groups: vec![Group { folder: format!("/sys/fs/cgroup/{path}"), path }],
+                unit: None,
                 plan: NodeSpec::database(
                     name,
                     [127, 0, 0, 1].into(),
@@ -354,9 +396,24 @@ mod tests {
         };
         assert!(filter.omit_removed_cgroups() && !filter.omit_removed_cgroups());
         assert_eq!(named(&filter), [false, true]);
-        std::fs::create_dir(folder).unwrap();
+        fs::create_dir(folder).unwrap();
         assert!(filter.omit_removed_cgroups());
         assert_eq!(named(&filter), [true, true]);
+    }
+
+    #[test]
+    fn a_unit_is_covered_only_while_it_has_the_cgroup_that_the_rules_name() {
+        let (mut filter, directory) = (filter(), tempfile::tempdir().unwrap());
+        let [folder, other] = ["a", "b"].map(|it| directory.path().join(it));
+        [&folder, &other].iter().for_each(|it| fs::create_dir(it).unwrap());
+        let group = Group { folder: folder.to_str().unwrap().into(), path: "a.service".into() };
+        filter.members[0].unit = inode(&group).map(|inode| (group, inode));
+        let links = BTreeSet::from([Link { from: "n1".into(), to: "n2".into() }]);
+        let text = filter.rules(&Ruleset::dropping(&links)).remove(0).ipv4;
+        assert!(text.lines().any(|it| it.contains("a.service") && it.ends_with("DROP")), "{text}");
+        assert!(filter.members[0].is_unit_covered());
+        fs::rename(other, folder).unwrap();
+        assert!(!filter.members[0].is_unit_covered());
     }
 
     #[test]

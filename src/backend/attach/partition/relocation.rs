@@ -68,6 +68,11 @@ impl Relocation {
         self.observers.get().inspect(|it| it.rounds.begin_outage(node));
     }
 
+    /// Applies the rules in advance to a node that systemd is about to start.
+    pub async fn expect(&self, node: &Name) -> Result<(), KeeperError> {
+        self.firewall.expect(node).await
+    }
+
     /// Applies the rules to a node that runs again in the same network namespace.
     pub async fn arrive(&self, node: &Name) -> Result<(), KeeperError> {
         let Some(Observers { rounds, .. }) = self.observers.get() else { return Ok(()) };

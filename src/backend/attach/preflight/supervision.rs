@@ -1,5 +1,7 @@
 //! Which nodes a plan may kill or stop, and whether they would be restarted. Changes nothing.
 
+use std::sync::Arc;
+
 use futures::future::try_join_all;
 use splitbrain_checkers::history::Name;
 use splitbrain_faults::{FaultSpec, RecoveredBy};
@@ -16,7 +18,7 @@ use crate::attach::open_machines;
 pub(crate) enum Supervision {
     Engine(Project),
     /// One entry per node. `None` if no fault kills or stops it.
-    Systemd(Vec<Option<Supervisor>>),
+    Host(Vec<Option<Arc<dyn Supervisor>>>),
 }
 
 pub(crate) enum SupervisionError {
@@ -43,8 +45,8 @@ impl Supervision {
     pub async fn of(plan: &RunSpec) -> Result<Supervision, SupervisionError> {
         let project = Project::inspect(&plan.target).await.map_err(SupervisionError::Engine)?;
         let Some(project) = project else {
-            let units = units(plan).await;
-            return units.map(Supervision::Systemd).map_err(SupervisionError::Unsupervised);
+            let units = supervisors(plan).await;
+            return units.map(Supervision::Host).map_err(SupervisionError::Unsupervised);
         };
         match project.unstoppable(plan.target.clients, |node| is_signalled(plan, node)) {
             reasons if reasons.is_empty() => Ok(Supervision::Engine(project)),
@@ -53,8 +55,10 @@ impl Supervision {
     }
 }
 
-/// The systemd unit of each node, as in [`Supervision::Systemd`]. Containers and pods need none.
-pub(crate) async fn units(plan: &RunSpec) -> Result<Vec<Option<Supervisor>>, Vec<String>> {
+/// The supervisor of each node, as in [`Supervision::Host`]. Containers and pods need none.
+pub(crate) async fn supervisors(
+    plan: &RunSpec,
+) -> Result<Vec<Option<Arc<dyn Supervisor>>>, Vec<String>> {
     let (target, nodes) = (&plan.target, plan.target.nodes.all());
     let none = Ok(vec![None; nodes.len()]);
     let is_managed = target.is_containerized();
@@ -76,7 +80,7 @@ pub async fn unsupervised(plan: &RunSpec) -> Vec<String> {
     }
 }
 
-/// What `plan` says about faults that require systemd units. It looks them up only on this host.
+/// What `plan` says about faults that require a supervisor. It looks them up only on this host.
 pub async fn supervision_outlook(plan: &RunSpec) -> Option<Note> {
     let nodes = plan.target.nodes.all();
     if plan.target.is_containerized() || !nodes.iter().any(|node| is_signalled(plan, node)) {
@@ -84,10 +88,10 @@ pub async fn supervision_outlook(plan: &RunSpec) -> Option<Note> {
     }
     if plan.target.is_remote() {
         return Some(Note::info(
-            "`run` rejects `kill`, `stop` and `restart` unless each server has its own systemd unit",
+            "`run` rejects `kill`, `stop` and `restart` unless each server has its own systemd unit or a start command",
         ));
     }
-    let error = KeeperError::Unattended(units(plan).await.err()?.join("\n"));
+    let error = KeeperError::Unattended(supervisors(plan).await.err()?.join("\n"));
     Some(Note::warning(format!("`run` will reject this workload. {error}")))
 }
 
@@ -105,8 +109,8 @@ pub async fn check_supervision(plan: &RunSpec) -> Result<Vec<String>, String> {
             await_healthy(&project, &plan.target).await?;
             Ok(project.stopped_with(|node| is_signalled(plan, node)))
         }
-        Ok(Supervision::Systemd(units)) => {
-            let name = |(unit, node): (Option<Supervisor>, &NodeSpec)| {
+        Ok(Supervision::Host(units)) => {
+            let name = |(unit, node): (Option<Arc<dyn Supervisor>>, &NodeSpec)| {
                 Some(format!("{} ({})", unit?, node.name))
             };
             Ok(units.into_iter().zip(plan.target.nodes.all()).filter_map(name).collect())

@@ -3,7 +3,7 @@
 
 use std::io::{self, IsTerminal};
 
-use splitbrain_spec::{RunSpec, Survey, TargetSource};
+use splitbrain_spec::{RunSpec, Survey, TargetSource, quoted};
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::{say, warn};
 use splitbrain_support::text;
@@ -89,6 +89,21 @@ pub fn require_consent(plan: &mut RunSpec, faults: Faults) -> Result<(), Exit> {
         _ => "To accept that, add `--allow-two-primaries`".into(),
     };
     Err(stop(&format!("{risk}. {step}")))
+}
+
+/// Stops if a connected program would make the run unknown, unless it happened to replace the leader.
+pub fn require_known_programs(plan: &RunSpec, faults: Faults) -> Result<(), Exit> {
+    let is_exempt = plan.request.overrides.consent.force || faults == Faults::Interactive;
+    if is_exempt || !plan.has_unexplained_bypass() {
+        return Ok(());
+    }
+    let programs = &plan.target.survey.bypasses;
+    Err(stop(&format!(
+        "it is unknown whether {} would replace an isolated leader. Add `--applications {}` if not, or else \
+         `--failover=true`",
+        text::list(programs),
+        quoted(&programs.join(","))
+    )))
 }
 
 /// For `matrix`, which has no confirmation, and whose later runs would begin with the two primaries.

@@ -12,7 +12,7 @@ use splitbrain_support::screen::inform;
 use splitbrain_support::{netns, text};
 use splitbrain_targets::loopback::endpoint;
 
-use super::seed::set_addresses;
+use super::seed::{change_url, set_addresses};
 use crate::cli::commands::{refuse, runtime};
 use crate::cli::prepare::loading;
 
@@ -74,6 +74,8 @@ pub fn follow(target: &mut TargetRef) -> Result<(), Exit> {
         Destination::Containers(own) => {
             inform(format!("{found}. The clients connect to the containers directly"));
             set_addresses(target, &own);
+            // A published port is no proxy, but another address of its container.
+            change_url(target, |it| it.via.clone_from(&url.via));
         }
     }
     Ok(())

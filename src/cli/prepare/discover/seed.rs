@@ -5,6 +5,7 @@ use std::io::{self, IsTerminal};
 use std::net::SocketAddrV4;
 
 use console::Term;
+use splitbrain_backend::attach;
 use splitbrain_backend::attach::discovery::{self, Discovered, Obstacle, Place};
 use splitbrain_drivers::hints;
 use splitbrain_spec::cluster::url::{ConnectionUrl, Protocol, TlsMode, variable};
@@ -84,13 +85,17 @@ pub fn explore(given: &TargetRef, required: bool) -> Result<Explored, Exit> {
                 others.retain(|it| *it != address);
                 set_addresses(&mut target, &others);
             }
-            (Err(Obstacle::Proxy { index, program, server: Ok(server) }), _)
+            (Err(Obstacle::Proxy { index, program, server: Ok(server) }), url)
                 if target.attaches() && !proxies.contains(&endpoint(server).to_string()) =>
             {
                 let proxy = listed.nodes.all()[index].address();
+                let coverage = match url {
+                    Some(_) => "and one more measures the downtime through the proxy",
+                    None => "so the proxy is not tested",
+                };
                 inform(format!(
                     "{proxy} is `{program}` in front of {}. The clients connect to the \
-                     servers directly, so the proxy is not tested",
+                     servers directly, {coverage}",
                     endpoint(server)
                 ));
                 let mut addresses = addresses(&listed);
@@ -99,7 +104,11 @@ pub fn explore(given: &TargetRef, required: bool) -> Result<Explored, Exit> {
                 change_url(&mut target, |url| url.tls.mode = stated_tls);
                 proxies.push(proxy);
             }
-            (Err(obstacle), _) => return Err(refuse(advice::explain(obstacle, &target, &listed))),
+            (Err(obstacle), _) => {
+                // The faults of another run explain why a server does not respond.
+                runtime()?.block_on(attach::require_free_host()).map_err(refuse)?;
+                return Err(refuse(advice::explain(obstacle, &target, &listed)));
+            }
         }
     }
 }
@@ -243,7 +252,8 @@ pub fn addresses(listed: &TargetSpec) -> Vec<SocketAddrV4> {
     nodes.map(|node| SocketAddrV4::new(node.ip, node.port.unwrap_or_default())).collect()
 }
 
-/// Replaces the addresses of `--attach`. A URL keeps its host name, for which the certificates are valid.
+/// Replaces the addresses of `--attach`. A URL keeps the application's hosts, and its host name, for which the
+/// certificates are valid.
 pub fn set_addresses(target: &mut TargetRef, all: &[SocketAddrV4]) {
     let url = target.source.url();
     let name = url.as_ref().and_then(ConnectionUrl::host_name);
@@ -256,13 +266,16 @@ pub fn set_addresses(target: &mut TargetRef, all: &[SocketAddrV4]) {
     }
     if let TargetSource::Attach { addresses, .. } = &mut target.source {
         *addresses = match url {
-            Some(url) => ConnectionUrl { hosts, ..url }.to_string(),
+            Some(url) => {
+                let via = url.application_hosts().to_vec();
+                ConnectionUrl { hosts, via, ..url }.to_string()
+            }
             None => hosts.join(","),
         };
     }
 }
 
-fn change_url(target: &mut TargetRef, change: impl FnOnce(&mut ConnectionUrl)) {
+pub fn change_url(target: &mut TargetRef, change: impl FnOnce(&mut ConnectionUrl)) {
     if let (Some(mut url), Some(addresses)) = (target.source.url(), target.source.attach_mut()) {
         change(&mut url);
         *addresses = url.to_string();

@@ -34,7 +34,7 @@ use crate::yaml::shape::{Shape, names as words};
 use crate::yaml::values::parse_boolean;
 
 /// Fields beside the sections of the drivers.
-pub const FIELDS: [Field; 30] = [
+pub const FIELDS: [Field; 31] = [
     ("driver", "redis", Shape::Text),
     ("access", "local", Shape::Word(|| words(&ACCESS))),
     ("nodes", "{ n1: 127.0.0.1:7001, n2: 127.0.0.1:7002 }", Shape::Named(&Shape::Any)),
@@ -45,6 +45,7 @@ pub const FIELDS: [Field; 30] = [
     kube::FIELD,
     supporting::FIELD,
     APPLICATIONS,
+    START_COMMANDS,
     super::layer::OPERATIONS,
     ("failover-allowance", "3s", Shape::Text),
     ("warm-up", "1s", Shape::Text),
@@ -67,6 +68,8 @@ pub const FIELDS: [Field; 30] = [
     login::FIELDS[2],
 ];
 const APPLICATIONS: Field = ("applications", "[shop, backup.py]", Shape::List(&Shape::Text));
+const START_COMMANDS: Field =
+    ("start-commands", "{ n1: redis-server /etc/redis/n1.conf }", Shape::Named(&Shape::Text));
 const ACCESS: [(&str, Access); 5] = [
     ("local", Access::Local),
     ("namespace", Access::Namespace),
@@ -200,6 +203,16 @@ fn read_fields(
     if let Some(entry) = fields.get(APPLICATIONS.0) {
         let names = recipe::texts(reader, &entry.value, APPLICATIONS.0, APPLICATIONS.1);
         recipe.applications = names.into_iter().map(|(name, _)| name).collect();
+    }
+    if let Some(entry) = fields.get(START_COMMANDS.0) {
+        let entries = reader.entries(&entry.value, START_COMMANDS.0, &["NODE: COMMAND"]);
+        let command = |it: &Entry| {
+            Some((
+                it.key.clone(),
+                reader.text(&it.value, "a start command", "redis-server n1.conf")?,
+            ))
+        };
+        recipe.start_commands = entries.unwrap_or_default().iter().filter_map(command).collect();
     }
     // A built-in target may have nodes of its own.
     recipe.attached = None;

@@ -232,6 +232,7 @@ impl Recipe {
             nodes: Nodes::new(Vec::new()),
             survey: Default::default(),
             applications: self.applications.clone(),
+            start_commands: self.start_commands.clone(),
             stack: Stack { warnings: self.warnings.clone(), ..Stack::default() },
             second_ip: false,
             clients: Clients::Beside,

@@ -238,6 +238,7 @@ attached:
   nodes: The name and address of each node.
   supporting: Services that take part in faults but have no clients, such as sentinels, each with a list of nodes.
   applications: Programs, containers or hosts that use the cluster and take no part in its failovers.
+  start-commands: The command that starts a plain process again after a fault, by the name or address of its node.
   clients: "Where clients run: outside the cluster, or beside each node in its namespace."
   ssh: "SSH options for all nodes, with `access: ssh`."
   docker: "Container engine options, with `access: docker`."

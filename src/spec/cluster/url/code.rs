@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path;
 
-use percent_encoding::{AsciiSet, percent_decode_str, utf8_percent_encode};
+use percent_encoding::{percent_decode_str, utf8_percent_encode};
 
 use super::options::normal;
 use super::{
-    Choice, ConnectionUrl, Environment, Protocol, RESERVED_IN_VALUE, Tls, split_without_scheme,
+    Choice, ConnectionUrl, Environment, Protocol, RESERVED_IN_HOSTS, Tls, split_without_scheme,
     syntax,
 };
 
@@ -24,8 +24,7 @@ const OF_LIBPQ: &str = "application_name channel_binding client_encoding connect
 const SSL_MODES: &str = "disable allow prefer require verify-ca verify-full";
 /// The options that other parts of the code's URL replace, as [`normal`] names.
 const REPLACED: &str = "user username userid uid password passwd pwd host server datasource addr port \
-    dbname database db defaultdatabase mastername servicename sentinelmasterid unapplied";
-const ESCAPED: &AsciiSet = &RESERVED_IN_VALUE.remove(b':');
+    dbname database db defaultdatabase mastername servicename sentinelmasterid unapplied via";
 
 /// Names with their decoded values, in the user's order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -35,7 +34,8 @@ impl ConnectionUrl {
     /// The variable that has the options for `code`. Discovery changes hosts and TLS, so they are no part of its name.
     pub fn options_variable(&self) -> String {
         let mut hasher = DefaultHasher::new();
-        let identity = ConnectionUrl { hosts: Vec::new(), tls: Tls::default(), ..self.clone() };
+        let (hosts, via, tls) = Default::default();
+        let identity = ConnectionUrl { hosts, via, tls, ..self.clone() };
         identity.to_string().hash(&mut hasher);
         format!("SPLITBRAIN_URL_OPTIONS_{:016X}", hasher.finish())
     }
@@ -128,10 +128,9 @@ impl CodeOptions {
 
     /// `w=1&appName=shop`.
     pub fn query(&self) -> String {
-        let pairs = self
-            .0
-            .iter()
-            .map(|(name, value)| format!("{name}={}", utf8_percent_encode(value, ESCAPED)));
+        let pairs = self.0.iter().map(|(name, value)| {
+            format!("{name}={}", utf8_percent_encode(value, RESERVED_IN_HOSTS))
+        });
         Vec::from_iter(pairs).join("&")
     }
 

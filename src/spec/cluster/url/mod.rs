@@ -32,6 +32,7 @@ pub use self::tls::{Tls, TlsMode};
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.');
 const RESERVED_IN_PATH: &AsciiSet = &RESERVED.remove(b'/');
 const RESERVED_IN_VALUE: &AsciiSet = &RESERVED_IN_PATH.remove(b',');
+const RESERVED_IN_HOSTS: &AsciiSet = &RESERVED_IN_VALUE.remove(b':');
 
 const UNKNOWN: &str = "it names no kind of server that has connection URLs. Write `SCHEME://USER:PASSWORD@HOST:PORT/DATABASE` \
     with postgres, mysql, redis, mongodb, nats, etcd, zookeeper or memcached. For another database, give `--target` and \
@@ -44,6 +45,8 @@ pub struct ConnectionUrl {
     pub user: Option<String>,
     /// Each as `HOST:PORT`.
     pub hosts: Vec<String>,
+    /// The hosts that the user gave, once discovery has replaced them with the members.
+    pub via: Vec<String>,
     /// For ZooKeeper, the chroot without its first slash.
     pub database: Option<String>,
     /// MongoDB's `authSource`.
@@ -137,6 +140,11 @@ impl ConnectionUrl {
     pub fn host_name(&self) -> Option<&str> {
         let named = self.hosts.iter().find(|it| it.parse::<std::net::SocketAddr>().is_err())?;
         Some(named.rsplit_once(':')?.0)
+    }
+
+    /// The hosts to which the application connects.
+    pub fn application_hosts(&self) -> &[String] {
+        if self.via.is_empty() { &self.hosts } else { &self.via }
     }
 
     /// The driver or target with which discovery begins.
@@ -238,6 +246,7 @@ impl fmt::Display for ConnectionUrl {
         let reserved = if *protocol == Protocol::Zookeeper { RESERVED_IN_PATH } else { RESERVED };
         database.iter().try_for_each(|it| write!(f, "/{}", utf8_percent_encode(it, reserved)))?;
         let unapplied = Vec::from_iter(self.unapplied.iter().map(String::as_str)).join(",");
+        let via = self.application_hosts().join(",");
         let options = [
             ("authSource", self.auth_source.as_deref()),
             ("journal", self.journal.map(|it| if it { "true" } else { "false" })),
@@ -248,12 +257,14 @@ impl fmt::Display for ConnectionUrl {
             ("sslcert", tls.cert.as_deref()),
             ("sslkey", tls.key.as_deref()),
             ("unapplied", Some(&*unapplied).filter(|it| !it.is_empty())),
+            ("via", Some(&*via).filter(|_| self.application_hosts() != hosts)),
         ];
         let chosen = self.choices.iter().map(|it| (&*it.option.0, &*it.option.1));
         let given = options.into_iter().filter_map(|(name, value)| Some((name, value?)));
         chosen.chain(given).enumerate().try_for_each(|(index, (name, value))| {
             let separator = if index == 0 { '?' } else { '&' };
-            write!(f, "{separator}{name}={}", utf8_percent_encode(value, RESERVED_IN_VALUE))
+            let reserved = if name == "via" { RESERVED_IN_HOSTS } else { RESERVED_IN_VALUE };
+            write!(f, "{separator}{name}={}", utf8_percent_encode(value, reserved))
         })
     }
 }

@@ -26,6 +26,7 @@ struct Options {
     hosts: Vec<Host>,
     /// Those of `addr`, which add to them.
     more_hosts: Vec<Host>,
+    via: Vec<Host>,
     ports: Vec<Option<u16>>,
     database: Option<String>,
     auth_source: Option<String>,
@@ -132,6 +133,7 @@ impl Options {
             ("password" | "passwd" | "pwd", _) => self.password = Some(value),
             ("host" | "server" | "datasource", _) => self.hosts.extend(Host::list(&value)?),
             ("addr", _) => self.more_hosts.extend(Host::list(&value)?),
+            ("via", _) => self.via.extend(Host::list(&value)?),
             ("port", _) => self.ports.extend(hosts::ports(&value)?),
             ("dbname" | "database" | "db" | "defaultdatabase", _) => self.database = Some(value),
             ("authsource", _) => self.auth_source = Some(value),
@@ -267,6 +269,7 @@ impl Options {
         let url = ConnectionUrl {
             protocol,
             hosts: self.hosts.iter().map(|host| host.address(port)).collect(),
+            via: self.via.iter().map(|host| host.address(port)).collect(),
             server_options: self.take_server_options(),
             user: self.user,
             database: self.database,

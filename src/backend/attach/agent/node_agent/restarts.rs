@@ -121,6 +121,20 @@ impl Keeper {
         self.call(Verb::Started, &[key], b"").await.map(drop)
     }
 
+    /// Saves the script with which [`Keeper::launch`] and the cleanup start a plain process.
+    pub(in crate::attach) async fn save_launcher(
+        &self,
+        node: &str,
+        script: &str,
+    ) -> Result<(), KeeperError> {
+        let size = script.len().to_string();
+        self.call(Verb::Launcher, &[node, &size], script.as_bytes()).await.map(drop)
+    }
+
+    pub(in crate::attach) async fn launch(&self, node: &str) -> Result<(), KeeperError> {
+        self.call(Verb::Launch, &[node], b"").await.map(drop)
+    }
+
     fn stay(&self, machine: Arc<dyn Machine>) {
         *self.machine.write().unwrap_or_else(PoisonError::into_inner) = machine;
     }

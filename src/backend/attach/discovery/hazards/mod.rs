@@ -2,6 +2,7 @@
 //!
 //! The driver asks the servers. What no server reports comes from the nodes' processes.
 
+mod addresses;
 mod inventory;
 mod patroni;
 mod servers;
@@ -49,6 +50,7 @@ pub async fn find(target: &TargetSpec) -> Vec<Hazard> {
         }
         hazards.extend(rewind.filter(|_| target.nodes.database().len() > 1));
         hazards.extend(watchdog(node, &processes, has_watchdog));
+        hazards.extend(addresses::hazard(target, node, &processes).await);
         hazards.extend(storage::hazards(target, node, &processes));
         hazards.extend(servers::hazards(target, node, &processes));
     }

@@ -36,6 +36,8 @@ impl Machine for FakeHost {
             ["cat", _, "/proc/self/cgroup"] => group(3),
             ["cat", _, "/proc/8/cmdline"] => "python3\0/usr/bin/patroni\0db.yml\0".into(),
             ["cat", _, path] if path.ends_with("/cmdline") => "cron\0".into(),
+            ["readlink", ..] => "pid:[1]\npid:[1]\n".into(),
+            ["sh", "-c", "command -v setpriv"] => String::new(),
             ["systemctl", "show", _, "--property=MainPID", _] => self.main.to_string(),
             ["systemctl", "show", _, "--property=BoundBy", _] => String::new(),
             ["systemctl", "show", _, "--property=Transient", "run-1.service"] => "yes".into(),
@@ -52,6 +54,14 @@ fn host(name: &'static str, units: [&'static str; 4], main: u32) -> Arc<dyn Mach
 
 /// The supervisor of n2, if it may be stopped.
 async fn of_n2(site: Site, machines: &[Arc<dyn Machine>]) -> Result<String, String> {
+    with_commands(site, machines, &[]).await
+}
+
+async fn with_commands(
+    site: Site,
+    machines: &[Arc<dyn Machine>],
+    commands: &[(&str, &str)],
+) -> Result<String, String> {
     let node = |n: u16| {
         NodeSpec::database(
             format!("n{n}").into(),
@@ -61,7 +71,8 @@ async fn of_n2(site: Site, machines: &[Arc<dyn Machine>]) -> Result<String, Stri
         )
     };
     let (nodes, clients) = ((1..=3).map(node).collect(), Clients::Outside);
-    let target = TargetSpec { nodes, clients, ..sample::of_three_nodes().target };
+    let start_commands = commands.iter().map(|it| (it.0.into(), it.1.into())).collect();
+    let target = TargetSpec { nodes, clients, start_commands, ..sample::of_three_nodes().target };
     let found = find_all(&target, machines, |node| &*node.name == "n2").await;
     let found = found.map_err(|errors| errors.join("\n"))?;
     assert!(found[0].is_none() && found[2].is_none());
@@ -87,6 +98,23 @@ async fn a_unit_is_stopped_only_if_it_belongs_to_the_node_alone_and_can_be_start
 }
 
 #[tokio::test]
+async fn a_start_command_serves_only_a_server_without_a_unit_of_its_own() {
+    let shared = [host("h", ["ci"; 4], 7)];
+    let error = of_n2(LOCAL, &shared).await.unwrap_err();
+    assert!(error.ends_with("\n  | --start 127.0.0.1:7002=cron"), "{error}");
+    for node in ["n2", "127.0.0.1:7002"] {
+        let found = with_commands(LOCAL, &shared, &[(node, "store")]).await;
+        assert_eq!(found.as_deref(), Ok("the server at 127.0.0.1:7002"));
+    }
+    for command in [("n1", "store"), ("n2", "store <ARGUMENTS>")] {
+        assert_eq!(with_commands(LOCAL, &shared, &[command]).await, Err(error.clone()));
+    }
+    let own = [host("h", ["a", "b", "c", "ci"], 102)];
+    let found = with_commands(LOCAL, &own, &[("n2", "store")]).await;
+    assert_eq!(found.as_deref(), Ok("systemd unit b.service"));
+}
+
+#[tokio::test]
 async fn the_main_process_may_be_the_patroni_of_the_server() {
     let found = of_n2(LOCAL, &[host("h", ["a", "b", "c", "ci"], 8)]).await;
     assert_eq!(found.as_deref(), Ok("systemd unit b.service"));
@@ -107,6 +135,6 @@ fn a_service_is_known_by_the_group_of_its_process() {
         ("1:name=systemd:/system.slice/a.service\n0::/splitbrain-7-n1\n", Some("a.service")),
         ("4:memory:/a.service\n0::/user.slice/user-0.slice/session-1.scope\n", None),
     ] {
-        assert_eq!(unit(groups), expected, "{groups}");
+        assert_eq!(unit::of_cgroups(groups), expected, "{groups}");
     }
 }

@@ -86,7 +86,7 @@ impl LocalFilter {
     fn opened(&self, from: usize, to: usize, family: Family, hook: Hook) -> Vec<Selector> {
         let openers = match hook {
             Hook::Output => {
-                let paths = self.members[from].groups.iter().map(|it| &it.path);
+                let paths = self.members[from].cgroups().map(|it| &it.path);
                 paths
                     .filter(|it| !self.removed_groups.contains(*it))
                     .map(|it| of_cgroup(it))

@@ -45,6 +45,19 @@ fn the_database_is_recognised_within_a_scheme() {
 }
 
 #[test]
+fn the_hosts_of_the_application_are_kept_beside_those_of_the_members() {
+    assert_forms(
+        "postgres://a:1,b:2/shop?via=proxy,[::1]:3 | postgres://a:1,b:2/shop?via=proxy:5432,%5B::1%5D:3
+         http://a:1,b:2?via=a:1 | http://a:1,b:2?via=a:1
+         zookeeper://a:1,b:2/shop?via=b:2 | zookeeper://a:1,b:2/shop?via=b:2",
+    );
+    let [direct, proxied] =
+        ["", "?via=c:3"].map(|it| parse(&format!("redis://a:1{it}")).unwrap().url);
+    assert_eq!([direct.application_hosts(), proxied.application_hosts()], [["a:1"], ["c:3"]]);
+    assert_eq!(direct.options_variable(), proxied.options_variable());
+}
+
+#[test]
 fn every_form_for_sentinels_has_their_port_and_group() {
     assert_forms(
         "redis+sentinel://u:p@a,b:1/jobs/3 | redis://u:@a:26379,b:1/3?master_name=jobs | p

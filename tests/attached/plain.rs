@@ -1,0 +1,42 @@
+//! `kill` and `stop` of plain processes, which the user's command starts again.
+
+use crate::deployments::{Cluster, Deployment};
+use crate::endings::PHASES;
+use crate::scene::light;
+
+#[test]
+fn the_proposed_command_restarts_a_server_as_its_user_and_with_its_log() {
+    let cluster = Cluster::start("postgres", Deployment::Processes, "none");
+    let (shell, target) = (&cluster.shell, format!("--yes --attach {}", cluster.url("primary")));
+    let workload = light(&["healthy: 1s", "{ kill: n2, for: 1s }", "healthy: 2s"]);
+    let rejected = shell.run(&workload, &target);
+    assert_eq!(rejected.exit, 254, "{}", rejected.story());
+    let proposal = rejected.stderr.lines().find_map(|line| line.trim().strip_prefix("| --start "));
+    // PostgreSQL has changed into its data directory.
+    let command = proposal.expect(&rejected.stderr).replace("-D data", "-D .");
+    let describe = || {
+        shell.succeed(
+            "cd /proc/$(head -n 1 /run/cluster/member2/data/postmaster.pid)
+             grep -E '^(Uid|Gid|Groups|Umask)' status; readlink cwd fd/2; cat cgroup",
+        )
+    };
+    let before = describe();
+    let run = shell.run(&workload, &format!("{target} --start {command}"));
+    assert_eq!((run.exit, run.faults().len()), (0, 1), "{}", run.story());
+    assert_eq!(describe(), before);
+    shell.rejects("run results/*/latest --yes", "`--allow-shell`");
+    cluster.verify();
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn a_target_file_has_the_commands_by_name() {
+    let cluster = Cluster::start("etcd", Deployment::Processes, "none");
+    let file = "driver: etcd\nstart-commands: { n2: bash /run/cluster/member2.sh }\n";
+    cluster.shell.write("t.yaml", file);
+    let run =
+        cluster.shell.run(&light(&PHASES), &format!("-t t.yaml --attach {}", cluster.url("all")));
+    assert_eq!((run.exit, run.faults().len()), (0, 2), "{}", run.story());
+    assert_eq!(cluster.shell.succeed("wc -l </run/cluster/member2/starts"), "3\n");
+    cluster.verify();
+}
