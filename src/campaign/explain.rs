@@ -8,7 +8,7 @@ use splitbrain_analysis::explain::cause::candidates;
 use splitbrain_analysis::explain::cause::controls::Results;
 use splitbrain_analysis::{Outcome, RunData, Source, Status};
 use splitbrain_plan::Planner;
-use splitbrain_spec::control::{Experiments, Observation, Trial};
+use splitbrain_spec::control::{ChangedSetting, Experiments, Observation, Trial};
 use splitbrain_spec::workload::expect;
 use splitbrain_spec::{Control, RunSpec, fail_fast};
 use splitbrain_store::command::CommandStatus;
@@ -48,6 +48,10 @@ impl<'a> Investigation<'a> {
         else {
             return Ok(None);
         };
+        let built_in = planner.control(&plan, &Control::BuiltInClient).ok();
+        let views = built_in.as_ref().map(RunSpec::views).unwrap_or_default();
+        candidates.is_type_emulated =
+            views.iter().any(|it| it.member == data.plan.member && it.is_emulated());
         if !plan.target.is_attached() {
             candidates.settings = planner.changed_settings(&plan).map_err(io::Error::other)?;
             // A documented behaviour has its own remedy, whose words would not fit another change.
@@ -64,7 +68,23 @@ impl<'a> Investigation<'a> {
             trials: Vec::new(),
         };
         let is_of_limit = reason.source == Source::Limit;
-        Ok(Some(Investigation { planner, plan, failure, is_of_limit, experiments }))
+        let mut investigation = Investigation { planner, plan, failure, is_of_limit, experiments };
+        investigation.exclude_fixed_settings();
+        Ok(Some(investigation))
+    }
+
+    /// A recipe's setting whose default cannot be planned, such as the number of nodes, would block every group that
+    /// it is in.
+    fn exclude_fixed_settings(&mut self) {
+        let all = self.experiments.candidates.settings.clone();
+        if self.planner.control(&self.plan, &Control::Defaults(all.clone())).is_ok() {
+            return;
+        }
+        let can_change = |it: &ChangedSetting| {
+            it.input.is_some() || self.plan(&Control::Defaults(vec![it.clone()])).is_some()
+        };
+        let changeable = all.into_iter().filter(can_change).collect();
+        self.experiments.candidates.settings = changeable;
     }
 
     /// The most informative control that needs another run, beside those that are `active`.

@@ -65,6 +65,9 @@ pub struct Candidates {
     pub settings: Vec<ChangedSetting>,
     /// Whether it has `code` or `shell`.
     pub has_client: bool,
+    /// Whether the built-in client would emulate the workload's type with reads and compare-and-set.
+    #[serde(default)]
+    pub is_type_emulated: bool,
     pub remedy: Option<Assignments>,
     pub faults: Vec<FaultPhase>,
 }
@@ -125,6 +128,14 @@ pub enum Predicted {
 }
 
 impl Experiments {
+    /// Whether no run can have the default of some changed setting.
+    pub fn has_untried_setting(&self) -> bool {
+        self.trials.iter().any(|it| {
+            matches!(&it.control, Control::Defaults(settings) if settings.len() == 1)
+                && it.observation == Observation::Inapplicable
+        })
+    }
+
     /// Whether the failure of this check recurred in a run without faults.
     pub fn needs_no_fault(&self, check: &str) -> bool {
         let is_proof = |it: &Trial| {

@@ -20,12 +20,33 @@ fn the_proposed_command_restarts_a_server_as_its_user_and_with_its_log() {
              grep -E '^(Uid|Gid|Groups|Umask)' status; readlink cwd fd/2; cat cgroup",
         )
     };
+    let misspelt = command.replace("bin/postgres", "bin/postgre");
+    let rejected = shell.run(&workload, &format!("{target} --start {misspelt}"));
+    assert!(
+        rejected.exit == 254 && rejected.stderr.contains("would not find"),
+        "{}",
+        rejected.story()
+    );
     let before = describe();
     let run = shell.run(&workload, &format!("{target} --start {command}"));
     assert_eq!((run.exit, run.faults().len()), (0, 1), "{}", run.story());
     assert_eq!(describe(), before);
     shell.rejects("run results/*/latest --yes", "`--allow-shell`");
     cluster.verify();
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn postgres_stops_cleanly_and_a_command_that_starts_nothing_is_no_crash() {
+    let cluster = Cluster::start("postgres", Deployment::Processes, "none");
+    let target = format!("--yes --attach {}", cluster.url("primary"));
+    let workload = light(&["healthy: 1s", "{ stop: n2, for: 1s }", "healthy: 2s"]);
+    let run = cluster.shell.run(&workload, &format!("{target} {}", cluster.start_flags()));
+    assert_eq!(run.exit, 0, "{}", run.story());
+    cluster.shell.succeed("grep 'received fast shutdown' /run/cluster/member2/log");
+    let run = cluster.shell.run(&workload, &format!("{target} --start n2=false"));
+    assert_eq!(run.exit, 255, "{}", run.story());
+    assert!(run.story().contains("check its start command"), "{}", run.story());
 }
 
 #[test]

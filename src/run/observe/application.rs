@@ -100,7 +100,7 @@ impl Route {
         recorder: &Recorder,
         report: oneshot::Sender<Option<String>>,
     ) -> io::Result<()> {
-        let new = |f| Connection { route: self, f, failures: 0, open: None };
+        let new = |f| Connection { route: self, f, sent: 0, failures: 0, open: None };
         let tried = join_all(functions.into_iter().map(|f| new(f).await_response())).await;
         let error = tried.iter().find_map(|it| it.as_ref().err());
         let failure = error.filter(|_| tried.iter().all(Result::is_err));
@@ -121,6 +121,7 @@ enum Open {
 struct Connection<'r> {
     route: &'r Route,
     f: Function,
+    sent: i64,
     /// It selects the host.
     failures: usize,
     open: Option<Open>,
@@ -148,11 +149,12 @@ impl Connection<'_> {
             kind: Kind::Invoke,
             f: self.f.clone(),
             key: Some(self.route.key.clone()),
-            value: self.value(),
+            value: Value::Nil,
             intended: None,
             error: None,
         };
         loop {
+            entry.value = self.value();
             recorder.record(entry.clone())?;
             match self.send().await {
                 Ok(()) => drop(recorder.record(Entry { kind: Kind::Ok, ..entry.clone() })?),
@@ -166,13 +168,15 @@ impl Connection<'_> {
         }
     }
 
+    /// Each write has a new value, because MySQL acknowledges an update that changes nothing without replicating it.
     fn value(&self) -> Value {
-        if self.f == Function::Write { Value::Int(1) } else { Value::Nil }
+        if self.f == Function::Write { Value::Int(self.sent) } else { Value::Nil }
     }
 
     async fn send(&mut self) -> Result<(), String> {
         let limit = self.route.cluster.surroundings.timeout;
         let result = timeout(limit, self.request()).await.unwrap_or(Err("timed out".into()));
+        self.sent += 1;
         self.failures += usize::from(result.is_err());
         result
     }

@@ -81,6 +81,7 @@ impl Results {
             no_faults_effect = search.confirm(&Control::NoFaults);
         }
         let needed_faults = search.needed_faults(no_faults_effect);
+        let defaults = if experiments.has_untried_setting() { Effect::Unknown } else { defaults };
         Results {
             baseline: search.baseline(),
             built_in_client,

@@ -43,6 +43,8 @@ pub(super) struct Evidence<'e> {
     pub is_store_correct: bool,
     /// Whether the servers are a database with a recipe or a driver of its own, and not the user's program.
     pub is_known_store: bool,
+    /// Whether the built-in client emulates the type, and so sends none of its requests.
+    pub is_type_emulated: bool,
     /// `None` before `splitbrain explain`.
     pub results: Option<&'e Results>,
 }
@@ -94,8 +96,11 @@ pub(super) fn decide(evidence: &Evidence<'_>) -> Decision {
         _ => {}
     }
     // A setting under which the built-in client passes is not to blame. The store may still mishandle a request
-    // that only the user's client sends.
+    // that only the user's client sends, which is as likely as a bug in the client if the user wrote both.
     if let Effect::Prevents { passes } = results.built_in_client {
+        if evidence.is_type_emulated && !evidence.is_known_store {
+            return probable(Party::Undetermined, Ground::Open(vec![Suspect::Client]));
+        }
         return probable(Party::Client, Ground::BuiltInClientPasses(passes));
     }
     if let Some((_, Effect::Prevents { passes })) = results.narrowed {

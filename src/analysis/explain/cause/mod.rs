@@ -14,7 +14,7 @@ mod words;
 
 use std::path::Path;
 
-use controls::Results;
+use controls::{Effect, Results};
 use decide::{Decision, Evidence, Failed, Ground, Suspect, decide};
 use facts::{Fact, ISOLATION, SERIALIZABLE};
 pub use minority::writers_without_majority;
@@ -74,7 +74,7 @@ pub fn of_run(run: &RunData) -> Option<FailureCause> {
     })
 }
 
-/// What control runs can change in a failed run, apart from its settings, which only planning knows.
+/// What control runs can change in a failed run, apart from what only planning knows.
 pub fn candidates(run: &RunData) -> Option<Candidates> {
     let case = Case::of(run)?;
     let plan = &run.plan;
@@ -86,6 +86,7 @@ pub fn candidates(run: &RunData) -> Option<Candidates> {
         !plan.target.is_attached() && case.documented.is_none_or(Match::prevents_symptom);
     Some(Candidates {
         settings: Vec::new(),
+        is_type_emulated: false,
         has_client: case.suspects().contains(&Suspect::Client),
         remedy: case.remedy().filter(|_| is_testable),
         // Without all its partitions, a run has no CAP verdict to compare.
@@ -156,6 +157,7 @@ impl<'r> Case<'r> {
                 && data_checks.iter().all(|it| it.validity.is_valid())
                 && failures.all(|it| it.role() == Some(Role::Command)),
             is_known_store: is_known_store(&run.plan),
+            is_type_emulated: self.experiments.is_some_and(|it| it.candidates.is_type_emulated),
             results: self.results.as_ref(),
         }
     }
@@ -163,7 +165,7 @@ impl<'r> Case<'r> {
     fn suspects(&self) -> Vec<Suspect> {
         let plan = &self.run.plan;
         let has_settings = match self.experiments {
-            Some(experiments) => !experiments.candidates.settings.is_empty(),
+            Some(it) => !it.candidates.settings.is_empty() || it.has_untried_setting(),
             None => {
                 let has_own = plan.workload.members.iter().any(|it| !it.set.is_empty());
                 has_own || !plan.request.set.is_empty() || !plan.workload.config.is_empty()
@@ -203,6 +205,20 @@ impl<'r> Case<'r> {
     /// That, or the workload's `control`, once the experiments have it.
     fn tried_remedy(&self) -> Option<&Assignments> {
         self.experiments?.candidates.remedy.as_ref()
+    }
+
+    /// A weak isolation level explains nothing once the failure has recurred with a strict one.
+    fn relevant_fact(&self) -> Option<&Fact> {
+        let has_remedy_failed = self.results.as_ref().is_some_and(|it| it.remedy == Effect::None);
+        self.fact
+            .as_ref()
+            .filter(|it| !(has_remedy_failed && matches!(it, Fact::WeakIsolation { .. })))
+    }
+
+    fn is_built_in_client_passing(&self) -> bool {
+        self.results
+            .as_ref()
+            .is_some_and(|it| matches!(it.built_in_client, Effect::Prevents { .. }))
     }
 
     /// `None` if its experiments are complete, or if only the flags of `report` make the run fail.

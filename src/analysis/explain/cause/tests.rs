@@ -123,6 +123,22 @@ fn the_users_client_is_open_until_the_built_in_one_has_been_tried() {
 }
 
 #[test]
+fn an_emulated_type_does_not_clear_a_store_that_the_user_wrote() {
+    let cause = |driver: &str| {
+        let mut run = with_code(stale_reads(), "shop.py");
+        run.plan.target.driver = Some(driver.into());
+        run.plan.request.target = "store.yaml".into();
+        let mut run = explained(run, &[], |it| *it == Control::BuiltInClient);
+        run.diagnosis.experiments.as_mut().unwrap().candidates.is_type_emulated = true;
+        of_run(&run).unwrap()
+    };
+    assert_eq!(cause("etcd").party, Party::Client);
+    let open = cause("http");
+    assert_eq!(open.party, Party::Undetermined);
+    assert!(open.text.contains("emulates the type"), "{open:?}");
+}
+
+#[test]
 fn a_changed_setting_is_open_until_its_default_has_been_tried() {
     let mut run = stale_reads();
     run.plan.request.set = vec!["read=serializable".into()];

@@ -18,7 +18,7 @@ const NAMED: usize = 4;
 /// The party with its evidence, and what to do, each in full sentences.
 pub(super) fn of_decision(case: &Case<'_>, decision: &Decision) -> (String, String) {
     let (run, system) = (case.run, system(&case.run.plan));
-    let fact = case.fact.as_ref().map(fact_clause);
+    let fact = case.relevant_fact().map(fact_clause);
     let early = case.precedes_faults.then(|| "the failure came before any fault".to_string());
     let observed = fact.clone().or(early.filter(|_| run.cluster.first_fault().is_some()));
     let read_log = exception_log(run);
@@ -181,7 +181,7 @@ fn fact_clause(fact: &Fact) -> String {
 
 /// `fix` between what to read about the fact, and how to allow the failure.
 fn with_steps(case: &Case<'_>, fix: String) -> String {
-    let (before, after) = match &case.fact {
+    let (before, after) = match case.relevant_fact() {
         Some(Fact::ClientCrashed { log, .. }) => {
             return format!("Handle that error. The output is in {log}.");
         }
@@ -244,6 +244,9 @@ fn open_step(case: &Case<'_>, suspects: &[Suspect]) -> String {
         [.., Suspect::Limit] => "If the system was not designed to meet the limit, relax it.",
         [Suspect::Driver, ..] => "Test the driver with `splitbrain driver-test`.",
         [Suspect::FaultCommand, ..] => "Run it with `kill` in place of that fault.",
+        [Suspect::Client, ..] if case.is_built_in_client_passing() => {
+            "Add this type's requests to the target file, and repeat the run and `explain`."
+        }
         [Suspect::Client, ..] => "Run the same faults with another client.",
         _ => "Read the story and the merged logs on the page.",
     }
@@ -298,7 +301,7 @@ fn exception_log(run: &RunData) -> String {
         return String::new();
     };
     let line = line.map(|it| format!(", the first from line {it},")).unwrap_or_default();
-    format!(" Its exceptions{line} are in {}.", facts::client_log(run, node))
+    format!(" The client's exceptions{line} are in {}.", facts::client_log(run, node))
 }
 
 /// Further sentences with what the control runs showed. Empty without any.
@@ -325,6 +328,10 @@ fn experiments(case: &Case<'_>, decision: &Decision) -> String {
             let remedy = case.tried_remedy().map(|it| format!("with {it}"));
             comparison("", passes, &remedy.unwrap_or_default())
         }
+        Ground::Open(_) if case.is_built_in_client_passing() => format!(
+            "{} It passes with the built-in client, but that emulates the type with other requests.",
+            recurrences(results)
+        ),
         _ => recurrences(results),
     };
     let faults = Vec::from_iter(results.needed_faults.iter().map(|it| format!("`{}`", it.name)));

@@ -111,7 +111,7 @@ impl Place {
 
     /// Waits until the server listens again, and its rules are in place.
     ///
-    /// The error is [`StillDown`] only if the server stayed down.
+    /// The error is [`StillDown`] only if the server stayed down, and the user's command cannot be the cause.
     async fn back(&self, supervisor: &dyn Supervisor, had_address: bool) -> io::Result<()> {
         let (ended, name, mut followed) = (Instant::now(), &self.node.name, None);
         loop {
@@ -134,9 +134,10 @@ impl Place {
                     "{name} IS STILL DOWN after {} s ({why}). Start it manually",
                     BACK_WITHIN.as_secs()
                 );
-                return Err(match is_down {
-                    true => io::Error::other(StillDown { node: name.clone(), message }),
-                    false => io::Error::other(message),
+                return Err(match (is_down, supervisor.is_usual_start()) {
+                    (true, true) => io::Error::other(StillDown { node: name.clone(), message }),
+                    (true, false) => io::Error::other(message + ", and check its start command"),
+                    (false, _) => io::Error::other(message),
                 });
             }
             sleep(PAUSE).await;

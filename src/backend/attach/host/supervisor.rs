@@ -46,6 +46,9 @@ pub trait Supervisor: Display + Send + Sync {
 
     /// Begins to start the server, unless it runs.
     async fn start(&self, keeper: &Keeper) -> Result<(), String>;
+
+    /// Whether the server was started in this way before the run, so that a failed start is the server's own failure.
+    fn is_usual_start(&self) -> bool;
 }
 
 /// The processes that listen at a node's address.
@@ -146,7 +149,10 @@ impl Listener {
             ));
         }
         match command.filter(|it| proposal::is_complete(it)) {
-            Some(command) => Ok(Arc::new(PlainProcess::new(node, command))),
+            Some(command) => {
+                plain::require_program(machine, process, command).await?;
+                Ok(Arc::new(PlainProcess::new(node, command)))
+            }
             None => {
                 let line = machine.read(&format!("/proc/{process}/cmdline")).await;
                 let advice = proposal::advice(&node.address(), &line.unwrap_or_default());

@@ -36,6 +36,11 @@ impl Machine for FakeHost {
             ["cat", _, "/proc/self/cgroup"] => group(3),
             ["cat", _, "/proc/8/cmdline"] => "python3\0/usr/bin/patroni\0db.yml\0".into(),
             ["cat", _, path] if path.ends_with("/cmdline") => "cron\0".into(),
+            ["cat", _, "/proc/102/environ"] => "PATH=/opt\0".into(),
+            ["env", "-i", "PATH=/opt", .., program] => {
+                let status = (*program != "store").into();
+                return Ok(Output { status, stdout: Vec::new(), stderr: Vec::new() });
+            }
             ["readlink", ..] => "pid:[1]\npid:[1]\n".into(),
             ["sh", "-c", "command -v setpriv"] => String::new(),
             ["systemctl", "show", _, "--property=MainPID", _] => self.main.to_string(),
@@ -108,6 +113,11 @@ async fn a_start_command_serves_only_a_server_without_a_unit_of_its_own() {
     }
     for command in [("n1", "store"), ("n2", "store <ARGUMENTS>")] {
         assert_eq!(with_commands(LOCAL, &shared, &[command]).await, Err(error.clone()));
+    }
+    for (command, is_accepted) in [("exec store -x", true), ("$HOME/x", true), ("stroe -x", false)]
+    {
+        let found = with_commands(LOCAL, &shared, &[("n2", command)]).await;
+        assert_eq!(found.is_ok(), is_accepted, "{command}: {found:?}");
     }
     let own = [host("h", ["a", "b", "c", "ci"], 102)];
     let found = with_commands(LOCAL, &own, &[("n2", "store")]).await;

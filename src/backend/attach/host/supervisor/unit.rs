@@ -130,6 +130,10 @@ impl Supervisor for Unit {
         true
     }
 
+    fn is_usual_start(&self) -> bool {
+        true
+    }
+
     async fn start(&self, _: &Keeper) -> Result<(), String> {
         self.systemctl(&["start", "--no-block"]).await.map(drop)
     }
