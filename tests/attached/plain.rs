@@ -4,16 +4,21 @@ use crate::deployments::{Cluster, Deployment};
 use crate::endings::PHASES;
 use crate::scene::light;
 
+/// The value of the `--start` that the rejection of a run on PostgreSQL proposes.
+fn proposal(cluster: &Cluster, workload: &str, target: &str) -> String {
+    let rejected = cluster.shell.run(workload, target);
+    assert_eq!(rejected.exit, 254, "{}", rejected.story());
+    let proposal = rejected.stderr.lines().find_map(|line| line.trim().strip_prefix("| --start "));
+    // PostgreSQL has changed into its data directory.
+    proposal.expect(&rejected.stderr).replace("-D data", "-D .")
+}
+
 #[test]
 fn the_proposed_command_restarts_a_server_as_its_user_and_with_its_log() {
     let cluster = Cluster::start("postgres", Deployment::Processes, "none");
     let (shell, target) = (&cluster.shell, format!("--yes --attach {}", cluster.url("primary")));
     let workload = light(&["healthy: 1s", "{ kill: n2, for: 1s }", "healthy: 2s"]);
-    let rejected = shell.run(&workload, &target);
-    assert_eq!(rejected.exit, 254, "{}", rejected.story());
-    let proposal = rejected.stderr.lines().find_map(|line| line.trim().strip_prefix("| --start "));
-    // PostgreSQL has changed into its data directory.
-    let command = proposal.expect(&rejected.stderr).replace("-D data", "-D .");
+    let command = proposal(&cluster, &workload, &target);
     let describe = || {
         shell.succeed(
             "cd /proc/$(head -n 1 /run/cluster/member2/data/postmaster.pid)
@@ -41,7 +46,8 @@ fn postgres_stops_cleanly_and_a_command_that_starts_nothing_is_no_crash() {
     let cluster = Cluster::start("postgres", Deployment::Processes, "none");
     let target = format!("--yes --attach {}", cluster.url("primary"));
     let workload = light(&["healthy: 1s", "{ stop: n2, for: 1s }", "healthy: 2s"]);
-    let run = cluster.shell.run(&workload, &format!("{target} {}", cluster.start_flags()));
+    let command = proposal(&cluster, &workload, &target);
+    let run = cluster.shell.run(&workload, &format!("{target} --start {command}"));
     assert_eq!(run.exit, 0, "{}", run.story());
     cluster.shell.succeed("grep 'received fast shutdown' /run/cluster/member2/log");
     let run = cluster.shell.run(&workload, &format!("{target} --start n2=false"));

@@ -78,14 +78,15 @@ fn an_interrupt_keeps_the_experiments_so_far_and_names_no_party_for_certain() {
 #[ignore = "long: make test-all"]
 fn the_control_of_a_workload_is_an_experiment() {
     let scene = Scene::new();
-    let target = "extends: reference\nsettings: { mode: [gossip-lww, raft] }\n";
+    let target = "extends: reference\nsettings: { mode: [gossip-lww, majority] }\nremedies: []\n";
     scene.file("t.yaml", target);
     scene.file(
         "w.yaml",
-        &format!("{WORKLOAD}target: t.yaml\ncontrol: {{ set: {{ mode: raft }} }}\n"),
+        &format!("{WORKLOAD}target: t.yaml\ncontrol: {{ set: {{ mode: majority }} }}\n"),
     );
     let explained = command(&scene, "run w.yaml --explain --json");
     let cause = &explained.verdict["outcome"]["cause"];
     assert_eq!((explained.exit, &cause["party"]), (1, &"setting".into()), "{cause}");
-    assert!(cause["next"].as_str().unwrap().ends_with("--set mode=raft"), "{cause}");
+    assert!(cause["source"].is_null(), "{cause}");
+    assert!(cause["next"].as_str().unwrap().ends_with("--set mode=majority"), "{cause}");
 }

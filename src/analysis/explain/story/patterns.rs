@@ -124,6 +124,14 @@ impl<'r> Evidence<'r> {
                 rollback = earlier.find(|it| !is_ruled_out && rolls_back(record, it, write));
                 missing = Some(write).filter(|_| rollback.is_none());
             }
+            // A queue shows a loss by a dequeue, and not by a read.
+            Symptom::Contradiction { .. }
+                if subject.result.is_some_and(|it| it.role() == Role::Durability) =>
+            {
+                let operations = subject.witness.operations.iter();
+                let mut writes = operations.filter(|it| it.outcome == Outcome::Ok && is_write(it));
+                missing = writes.next().filter(|_| writes.next().is_none());
+            }
             _ => {}
         }
         Evidence {

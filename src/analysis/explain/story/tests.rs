@@ -278,6 +278,9 @@ fn unsynced_data_is_lost_in_the_power_cut_itself() {
     assert_eq!(cut(GONE, &ALL[2..]).patterns(), []);
     assert_eq!(cut(GONE, ALL).fault("kill", ALL, 60..70).patterns(), []);
     assert_eq!(cut(&format!("{GONE}; 1 read -> 1 150..151"), ALL).loses(0).patterns(), []);
+    let mut unread = cut(GONE, ALL).violates("durable", &[0, 1]);
+    unread.0.diagnosis.violations.clear();
+    assert_eq!(unread.patterns(), [UnsyncedData]);
     let mut synced = cut(GONE, ALL);
     synced.0.durability.lost = 66;
     assert_eq!(synced.patterns(), []);
