@@ -152,7 +152,10 @@ fn a_process_at_both_sides_prevents_a_pass_unless_it_is_named() {
         let target = format!("-t cluster.yaml --attach 127.0.0.1:6379,127.0.0.1:6380 {flags}");
         shell.run(&light(&ISOLATE_LEADER), &target)
     };
-    let unnamed = run("", "");
+    let stopped = run("", "");
+    assert_eq!(stopped.exit, 2, "{}", stopped.story());
+    assert!(stopped.stderr.contains("no fault was injected"), "{}", stopped.story());
+    let unnamed = run("", "--force");
     assert_eq!(unnamed.exit, 2, "{}", unnamed.story());
     let name = format!("connected to watch.sh (bash, process {})", watcher.process());
     assert!(reasons(&unnamed).contains(&name), "{}", unnamed.story());
@@ -222,8 +225,8 @@ fn another_host_at_both_sides_prevents_a_pass_unless_it_is_named() {
     let address = hosts.ip(2);
     for (fields, exit) in [(String::new(), 2), (format!("applications: [{address}]\n"), 0)] {
         let target = on_hosts("redis-replication", &hosts, &cluster) + &fields;
-        let run =
-            Scene::new(hosts.network().controller(), &target, &light(&ISOLATE_LEADER)).run(&[]);
+        let run = Scene::new(hosts.network().controller(), &target, &light(&ISOLATE_LEADER))
+            .run(&["--force"]);
         assert_eq!(run.exit, exit, "{}", run.story());
         assert_eq!(reasons(&run).contains(&address), exit == 2, "{}", run.story());
     }
