@@ -78,7 +78,9 @@ fn an_interrupt_keeps_the_experiments_so_far_and_names_no_party_for_certain() {
 #[ignore = "long: make test-all"]
 fn the_control_of_a_workload_is_an_experiment() {
     let scene = Scene::new();
-    let target = "extends: reference\nsettings: { mode: [gossip-lww, majority] }\nremedies: []\n";
+    // This recipe has no remedy for the failure.
+    let target = "extends: reference\nsettings: { mode: [gossip-lww, majority] }\n\
+        remedies: [{ symptom: lost-writes, behaviour: Writes can be lost, source: https://example.com }]\n";
     scene.file("t.yaml", target);
     scene.file(
         "w.yaml",
