@@ -69,12 +69,15 @@ test:
 test-restricted:
 	scripts/tiers/restricted python3 -B scripts/tiers/first.py host $(QUICK) "$(ONLY)"
 
-# The second tier: real databases, existing clusters, Chromium, the slow unit tests and whole sweeps.
-# It does not repeat the first tier's sandbox runs, doctests and tests of checkers/.
+# The second tier: real databases, existing clusters, Chromium and the slow unit tests.
+# Of the first tier, it repeats only the unit tests that touch the host, because it installs their prerequisites.
 test-ci: PACKAGES = --workspace --exclude splitbrain-checkers
 test-ci: TARGETS = $(SAMPLE)
 test-ci: PROFILE = ci
-test-ci: EXCLUDED = $(shell awk '/^(sandbox|clock|fuse) / { printf "binary(whole) & test(%s) | ", $$2 }' .config/first-tier.txt) none()
+test-ci: FIRST_RUNS = $(shell awk '/^(nothing|sandbox|clock|fuse) / { printf "test(%s) | ", $$2 }' .config/first-tier.txt) none()
+test-ci: SLOW = $(shell awk '/^[a-z]/ { printf "test(%s) | ", $$1 }' .config/slow-tests.txt) none()
+test-ci: PURE = binary(/^(docs|simulation|structure)$$/) | package(/^splitbrain-(analysis|plan|report|spec|workload)$$/)
+test-ci: EXCLUDED = binary(whole) & ($(FIRST_RUNS)) | ($(PURE)) - ($(SLOW))
 
 # The third tier has all tests, with all seeds, the long tests, `lint`, `msrv` and all databases. It tests
 # the program of `make package`. `matrix` includes MongoDB only if mongod or a conda client is installed.

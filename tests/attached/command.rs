@@ -25,6 +25,7 @@ fn daemon(run: &Path) -> Option<String> {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn it_reaches_the_nodes_and_its_daemon_is_gone_after_the_run_or_a_kill() {
     let world = Foreign::new(Access::Loopback);
     let scene = world.scene_of(FAULTS);

@@ -152,6 +152,7 @@ phases: [{ healthy: 1s }]";
     }
 
     #[test]
+    #[ignore = "long: make test-all"]
     fn mariadb_keeps_its_connections_and_its_tables() {
         need("mariadbd", "mariadb-server");
         let namespace = Namespace::new();

@@ -79,6 +79,7 @@ fn a_run_that_is_killed_while_it_speaks_leaves_nothing() {
 
 /// Nobody is left to take anything out, so the kernel ends the cut; what is there then cuts nothing.
 #[test]
+#[ignore = "long: make test-all"]
 fn the_kernel_ends_a_cut_when_the_guard_is_killed_too() {
     let world = Foreign::new(Access::Loopback);
     let scene = world.scene();
@@ -117,6 +118,7 @@ fn no_connection_stays_marked() {
 
 /// As a supervisor does it, in the midst of a cut.
 #[test]
+#[ignore = "long: make test-all"]
 fn a_server_that_is_started_again_is_cut_off_too() {
     let world = Foreign::new(Access::Loopback);
     let scene = world.scene();
@@ -152,6 +154,7 @@ fn heal_takes_everything_out_and_says_what() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_run_that_is_healed_by_somebody_else_ends_without_a_verdict() {
     let world = Foreign::new(Access::Loopback);
     let scene = world.scene();
@@ -164,6 +167,7 @@ fn a_run_that_is_healed_by_somebody_else_ends_without_a_verdict() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_second_run_at_the_same_cluster_is_refused() {
     let world = Foreign::new(Access::Loopback);
     let (scene, other) = (world.scene(), world.scene());
@@ -181,6 +185,7 @@ fn a_second_run_at_the_same_cluster_is_refused() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_full_disk_ends_the_run_and_leaves_nothing() {
     let world = Foreign::new(Access::Loopback);
     let scene = world.scene();

@@ -79,6 +79,7 @@ fn printed_arguments(run: &Run) -> &str {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_manager_fails_over_once_its_coordinator_is_included() {
     let cluster = Managed::new(&[]);
     let (before, workload) = (cluster.footprint(), light(&ISOLATE_LEADER));
@@ -105,6 +106,7 @@ fn a_manager_fails_over_once_its_coordinator_is_included() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_terminal_is_asked_about_the_coordinator_despite_yes() {
     let cluster = Managed::new(&[]);
     let phases = ["healthy: 1s", "{ partition: { isolate: follower }, for: 2s }", "healthy: 1s"];
@@ -170,6 +172,7 @@ fn failing_writes_stop_only_a_run_that_requires_a_verdict() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn repmgrd_requires_its_own_consent() {
     need("/usr/lib/postgresql", "postgresql");
     let cluster = crate::quick_starts::QuickStart::new("postgres");

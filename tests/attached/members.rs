@@ -64,6 +64,7 @@ fn sentinel(namespace: &Namespace, primary: &str) -> Server {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn an_unrelated_server_is_named_and_never_stands_in_for_a_node() {
     let (_groups, namespace) = (Groups::new(), Namespace::new());
     let (_servers, shell) = (local_replication(&namespace, "127.0.0.1"), shell(&namespace));

@@ -47,6 +47,7 @@ fn overlapping_partitions_of_containers_and_hosts_are_verified() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_leak_after_a_change_of_the_partitions_is_detected() {
     let phase = "{ for: 7s, faults: [{ partition: { isolate: n1 } }, \
                  { partition: { isolate: n2, mode: reject }, from: 2s }] }";

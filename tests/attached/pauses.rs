@@ -49,6 +49,7 @@ fn containers_and_hosts_stand_still_and_go_on() {
 
 /// Whoever started it does not wait for us.
 #[test]
+#[ignore = "long: make test-all"]
 fn a_server_that_is_started_again_meanwhile_ends_the_run_without_a_verdict() {
     let world = Foreign::new(Access::Loopback);
     let scene = world.scene_of(&light(&PHASES));

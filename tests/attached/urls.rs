@@ -8,6 +8,7 @@ const PARTITION: [&str; 3] =
     ["healthy: 1s", "{ partition: { isolate: n2 }, for: 2s }", "healthy: 1s"];
 
 #[test]
+#[ignore = "long: make test-all"]
 fn discovery_stays_in_the_group_of_the_address() {
     need("redis-server", "redis-server");
     let cluster = QuickStart::new("two-groups");
@@ -37,6 +38,7 @@ fn discovery_stays_in_the_group_of_the_address() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn ipv6_loopback_and_replication_over_tls_work_and_tls_is_never_dropped() {
     need("redis-server", "redis-server");
     let cluster = QuickStart::new("redis-tls");
@@ -88,6 +90,7 @@ fn a_connected_application_is_named_first_and_a_flag_or_an_answer_settles_it() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_partition_of_a_unix_socket_is_never_confirmed() {
     need("/usr/lib/postgresql", "postgresql");
     let cluster = QuickStart::new("postgres-socket");
@@ -100,6 +103,7 @@ fn a_partition_of_a_unix_socket_is_never_confirmed() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_delayed_standby_is_named_and_logical_replication_is_left_alone() {
     need("/usr/lib/postgresql", "postgresql");
     let cluster = QuickStart::new("postgres");
@@ -127,6 +131,7 @@ fn a_delayed_standby_is_named_and_logical_replication_is_left_alone() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_login_without_privileges_finds_the_standbys_and_its_options_apply() {
     need("/usr/lib/postgresql", "postgresql");
     let shell = &QuickStart::new("postgres").shell;
@@ -150,6 +155,7 @@ fn a_login_without_privileges_finds_the_standbys_and_its_options_apply() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn the_endpoints_of_etcd_are_a_url() {
     need("etcd", "etcd-server");
     need("etcdctl", "etcd-client");

@@ -53,6 +53,7 @@ fn a_failed_bootstrap_step_ends_the_run_without_a_verdict() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn nodes_share_tmp_with_a_warning_unless_the_file_makes_it_private() {
     for is_private in [true, false] {
         let scene = Scene::new();

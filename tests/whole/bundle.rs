@@ -114,6 +114,7 @@ check: [linearizable]
 ";
 
 #[test]
+#[ignore = "long: make test-all"]
 fn redis_with_a_password_runs_from_its_redacted_bundle() {
     let scene = Scene::new();
     let target = scene.file("store.yaml", REDIS);

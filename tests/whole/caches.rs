@@ -50,6 +50,7 @@ fn unbound_exceeds_the_ttl_only_with_serve_expired() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn config_overrides_the_ttl_at_the_resolvers() {
     let scene = Scene::new();
     let workload = scene.file(

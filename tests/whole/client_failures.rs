@@ -114,6 +114,7 @@ fn assert_passes(file: &str) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_crash_fails_the_run_and_shows_the_stack() {
     if Command::new("node").arg("--version").output().is_err() {
         return tier::skip("node is not installed");
@@ -124,6 +125,7 @@ fn a_crash_fails_the_run_and_shows_the_stack() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_repeated_increment_is_counted_twice() {
     assert_fails("client.py", "retries", "increments counted twice", &["add(\"k"]);
     assert_passes("client.py");

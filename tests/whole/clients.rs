@@ -22,6 +22,7 @@ fn planned_rate(run: &Run) -> f64 {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn retries_are_printed_recorded_and_counted() {
     let results = tempfile::tempdir().unwrap();
     let workload = results.path().join("retries.yaml");

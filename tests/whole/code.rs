@@ -70,6 +70,7 @@ fn an_invariant_returns_its_violations() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn an_error_in_the_file_is_shown_before_any_fault() {
     for (name, source, texts) in [
         ("a.py", "\ndef generate(:", &["cannot load a.py", "line 2", "SyntaxError"][..]),
@@ -130,6 +131,7 @@ fn a_correct_file_passes_although_it_resets_the_data_and_returns_a_row_or_none()
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn state_within_one_process_does_not_pass() {
     let cache = "sets = {}\ndef add(_, key, it): sets.setdefault(key, []).append(it)\n\
         def read(_, key): return list(sets.get(key, []))";
@@ -168,6 +170,7 @@ fn a_function_that_cannot_tell_a_refusal_stops_the_run() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_function_that_raises_its_refusals_ends_the_run_before_its_fault() {
     let scene = Scene::new();
     scene.file(
@@ -295,6 +298,7 @@ def read(_, key):
 "#;
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_flaw_that_hides_results_from_the_checks_does_not_pass() {
     for (flaw, code, texts) in [
         ("raises", 2, &["no fault was injected", "calls of `read` got no usable response"][..]),
@@ -342,6 +346,7 @@ def stored(key):
 "#;
 
 #[test]
+#[ignore = "long: make test-all"]
 fn an_allowed_loss_allows_nothing_else() {
     let register = |wrong: &str| {
         format!(

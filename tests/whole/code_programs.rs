@@ -104,11 +104,13 @@ fn verify(language: &Language) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn the_methods_of_a_go_client_get_true_verdicts() {
     verify(&GO);
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn the_methods_of_a_java_client_get_true_verdicts() {
     verify(&JAVA);
 }

@@ -108,6 +108,7 @@ fn it_runs_as_the_user_meets_client_faults_and_is_not_replayed_unasked() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn an_early_exit_is_unknown_and_an_error_or_a_hang_fails() {
     let scene = Scene::new();
     let faults = faults_only(&scene, "{ pause: n1, for: 500ms }");
@@ -127,6 +128,7 @@ fn an_early_exit_is_unknown_and_an_error_or_a_hang_fails() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_command_that_misses_a_fault_or_leaves_the_nodes_to_the_clients_is_unknown() {
     let scene = Scene::new();
     let phases = "[healthy: 1s, { pause: n1, for: 2s }, healthy: 3s, { pause: n2, for: 500ms }, healthy: 1s]";

@@ -61,6 +61,7 @@ impl Project {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn its_faults_outlast_a_phase_are_healed_at_its_exit_and_are_replayed_once() {
     let script = "exits 254 splitbrain inject 'link: { delay: 5ms }'
         splitbrain inject 'pause: web'
@@ -94,6 +95,7 @@ fn up_prepares_for_the_faults_of_a_command_and_run_when_they_are_allowed() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn an_ordinary_suite_fails_after_the_recovery_that_breaks_the_service() {
     let phases = "healthy: 100ms, { pause: web, for: 300ms }, healthy: 100ms, \
                   { kill: web, for: 300ms }, settle: 1s";

@@ -128,6 +128,7 @@ fn only_responses_are_lost_between_services() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_retry_after_an_http_error_repeats_only_an_executed_request() {
     let scene = scene();
     for (link, exit, seen) in [

@@ -26,6 +26,7 @@ fn yjs_merges_text_after_a_partition_and_a_crash() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn keeping_the_last_written_document_loses_edits() {
     let scene = Scene::new();
     let run = edit(&scene, "text", "text", "merge=last-write", "3s");

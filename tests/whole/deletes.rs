@@ -49,6 +49,7 @@ fn a_recorded_read_after_a_delete_must_return_nil() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_restart_that_brings_deleted_keys_back_fails() {
     for (bug, exit, result) in [("bug=unlogged", 1, "invalid"), ("bug=none", 0, "valid")] {
         let scene = Scene::new();

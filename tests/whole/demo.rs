@@ -4,6 +4,7 @@ use crate::support::{Traces, splitbrain};
 use serde_json::Value;
 
 #[test]
+#[ignore = "long: make test-all"]
 fn every_mode_gets_its_verdict_and_nothing_is_left() {
     expect_verdicts(&[], 8);
 }

@@ -67,6 +67,7 @@ fn overwritten_divergence_fails_unless_it_is_declared() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn check_finds_a_divergence_that_a_later_fault_repaired() {
     let scene = Scene::new();
     let workload = scene.file(

@@ -209,6 +209,7 @@ fn a_store_that_ignores_keys_is_no_violation_and_passes_with_the_hint() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_wrong_mismatch_fails_unless_the_target_opts_out() {
     let broken =
         KEYLESS.replace("if held == value[0]", "if held == value[0] and request['id'] % 7");

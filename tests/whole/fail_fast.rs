@@ -34,6 +34,7 @@ fn the_first_stale_read_stops_the_run_and_the_final_check_fails_it() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_correct_store_and_an_excused_violation_run_to_the_end() {
     let phases = ["healthy: 1s", "{ partition: { isolate: n3 }, for: 1s }", "settle: 10s"];
     let correct = ["--fail-fast", "--set", "mode=primary-sync"];

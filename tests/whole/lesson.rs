@@ -84,6 +84,7 @@ fn every_design_and_ca_can_be_guessed() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn the_first_command_shows_its_result() {
     assert_shown(&claims()[0]);
 }

@@ -29,6 +29,7 @@ fn said(output: &Output) -> (String, String) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn rows_are_measured_once_and_found_wherever_they_were_measured() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();

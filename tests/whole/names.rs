@@ -30,6 +30,7 @@ fn acknowledged_writes(history: &[Value]) -> Vec<Range<u64>> {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn nobody_finds_a_node_again_whose_name_has_no_address() {
     let scene = Scene::new();
     let workload = scene.workload(&PHASES);

@@ -55,6 +55,7 @@ fn a_node_stays_paused_or_down_until_its_last_fault_ends() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_fault_on_one_process_leaves_the_others_running() {
     let scene = Scene::new();
     let target = scene.target(&[("nodes: 3\n", "nodes: 3\nbeside: { agent: exec sleep 600 }\n")]);

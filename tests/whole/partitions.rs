@@ -79,6 +79,7 @@ fn every_change_of_overlapping_partitions_is_verified() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn partitions_are_verified_during_link_faults_and_on_stopped_nodes() {
     let scene = Scene::new();
     let phase = [

@@ -16,6 +16,7 @@ phases: [healthy: 3s, { partition: { isolate: leader }, for: 15s }, healthy: 4s,
 ";
 
 #[test]
+#[ignore = "long: make test-all"]
 fn etcd_is_cp_or_mixed_by_the_read_level_of_each_workload() {
     let results = tempfile::tempdir().unwrap();
     let file = results.path().join("levels.yaml");

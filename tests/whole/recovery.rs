@@ -27,6 +27,7 @@ pub fn converges_after_two_faults(scene: &Scene, workload: &str, target: &str) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn the_first_node_does_what_the_recipe_wants_when_all_have_ended() {
     let scene = Scene::new();
     let workload = scene.workload(&["healthy: 1s", PHASES[1], "healthy: 1s", PHASES[3], PHASES[5]]);

@@ -71,6 +71,7 @@ fn the_replay_of_a_hunt_keeps_its_load_and_fails_until_the_bug_is_fixed() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn the_replay_of_a_report_fails_for_the_same_flags() {
     let scene = Scene::new();
     let member = "{ type: register, keys: 2, clients: 2, rate: 50/s, check: [linearizable] }";

@@ -61,6 +61,7 @@ fn reproduce(printed: &str) -> &str {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_hunt_fails_with_its_command_and_only_then() {
     let (hunt, scene) = ("hunt kill.yaml --for 1ms --no-shrink", Scene::new());
     let printed = run(&scene, hunt, "python3 test.py 0", 1);

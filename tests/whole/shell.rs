@@ -46,6 +46,7 @@ shell:
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn an_invariant_with_output_is_violated_and_one_that_fails_is_undecided() {
     let fields = r#"
 setup: touch "$SHARED/booked"
@@ -150,6 +151,7 @@ fn a_duplicate_id_is_the_headline_and_its_secret_is_masked() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_command_that_outlasts_the_first_phase_causes_no_downtime() {
     let scene = Scene::new();
     scene.file("store.yaml", TARGET);

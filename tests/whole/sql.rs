@@ -22,6 +22,7 @@ fn run_text(scene: &Scene, workload: &str, target: &str) -> Run {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn an_ordinary_user_runs_the_commands_of_the_manual() {
     let scene = Scene::new();
     let user = Ordinary::in_scene(&scene);
@@ -239,6 +240,7 @@ fn mariadb_nowait_is_a_conflict() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn an_error_of_the_users_sql_is_no_outage_of_postgres() {
     let workload = "\
 type: sql
@@ -316,6 +318,7 @@ fn assert_correct_sign_ups_pass(target: &str) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn postgres_collisions_expose_check_then_insert() {
     assert_sign_ups("postgres", "read-committed", "SELECT 1", 1);
 }

@@ -77,6 +77,7 @@ impl Directory {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn every_command_uses_each_flag_or_says_why_not() {
     let directory = Directory::new();
     for (command, has_positional, rejected) in COMMANDS {

@@ -50,6 +50,7 @@ fn expect(scene: &Scene, line: &str, exit: i32, message: &str) -> Started {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn releases_are_installed_and_an_upgrade_outlasts_a_kill() {
     let scene = scene();
     scene.file("t.yaml", TARGET);
@@ -82,6 +83,7 @@ fn releases_are_installed_and_an_upgrade_outlasts_a_kill() {
 
 /// An upgraded node serves clients at once, but is ready only two seconds later.
 #[test]
+#[ignore = "long: make test-all"]
 fn a_rolling_upgrade_waits_for_the_ready_probe_of_each_node() {
     let scene = scene();
     let start = "start: if test -e running && mkdir {shared}/busy; then (sleep 2; rmdir {shared}/busy) & fi; ";
@@ -124,6 +126,7 @@ fn a_campaign_without_an_upgrade_rejects_a_second_version() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn the_bundle_of_an_upgrade_runs_an_included_build() {
     let scene = scene();
     scene.file("t.yaml", &format!("{TARGET}errors: [store 1.10]"));

@@ -72,6 +72,7 @@ fn no_drawn_fault_damages_a_cluster_with_its_vendors_defaults() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn redis_without_an_append_only_file_keeps_its_data_unless_damage_is_allowed() {
     let cluster = Cluster::start("redis", Deployment::Systemd, "defaults");
     let (shell, kill) = (&cluster.shell, [fault("kill", "leader", 1)]);
@@ -96,6 +97,7 @@ fn redis_without_an_append_only_file_keeps_its_data_unless_damage_is_allowed() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn redis_is_restarted_only_if_its_configuration_file_has_its_appendonly() {
     let cluster = Cluster::start("redis", Deployment::Systemd, "files");
     let (shell, restart) = (&cluster.shell, [fault("restart", "leader", 1)]);
@@ -124,6 +126,7 @@ fn redis_is_restarted_only_if_its_configuration_file_has_its_appendonly() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn up_reads_the_settings_again_for_each_injection() {
     let cluster = Cluster::start("postgres", Deployment::Processes, "defaults");
     let codes = cluster.shell.succeed(&format!(
@@ -156,6 +159,7 @@ fn a_standby_is_partitioned_only_if_its_wal_is_retained() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn more_kills_than_systemd_allows_starts_leave_the_server_running() {
     let cluster = Cluster::start("etcd", Deployment::Systemd, "defaults");
     let limit = "printf '[Unit]\\nStartLimitIntervalSec=1h\\nStartLimitBurst=2\\n'";

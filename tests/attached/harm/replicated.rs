@@ -64,6 +64,7 @@ fn assert_no_recovery(run: &Run) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn mariadb_replicas_get_no_writes_and_the_password_stays_secret() {
     need("mariadbd", "mariadb-server");
     let cluster = QuickStart::new("mariadb");
@@ -94,6 +95,7 @@ fn a_replica_that_stays_stopped_fails_the_run_and_gets_no_writes() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn postgres_is_found_behind_its_proxies() {
     need("pgbouncer", "pgbouncer");
     need("haproxy", "haproxy");
@@ -130,6 +132,7 @@ fn a_standby_whose_wal_was_removed_fails_the_run() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_chain_of_writable_redis_replicas_is_unharmed_and_an_interrupt_reports_damage() {
     need("redis-server", "redis-server");
     let cluster = QuickStart::new("redis-chain");
@@ -229,6 +232,7 @@ fn redis_clients_leave_a_demoted_primary_and_do_not_follow_it_into_another_clust
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_redis_counter_is_native_unless_the_login_lacks_its_command() {
     need("redis-server", "redis-server");
     let shell = &QuickStart::new("redis-chain").shell;

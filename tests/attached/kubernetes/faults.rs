@@ -19,6 +19,7 @@ fn assert_unverified(run: &Run, reason: &str) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_run_partitions_pauses_kills_and_deletes_pods() {
     let kubernetes = Kubernetes::with_etcd();
     let deleted = kubernetes.field("etcd-2", UID);

@@ -44,6 +44,7 @@ ready: {{ http: "http://{{ip}}:8000/ready", contains: ready, within: 30s }}
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_late_recovery_and_a_failover_pass() {
     for bug in ["late", "failover"] {
         let scene = Scene::new();

@@ -117,6 +117,7 @@ services:
 "#;
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_killed_run_leaves_no_secret_in_its_logs() {
     let user = User::with_tiny_image();
     fs::write(user.home.join("compose.yaml"), LEAKY).unwrap();

@@ -92,6 +92,7 @@ fn a_partition_loses_the_messages_that_are_sent_once() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_set_must_not_return_an_element_twice_that_was_added_twice() {
     for (kind, exit) in [("g-set", 0), ("g-set-as-list", 1)] {
         let scene = Scene::new();

@@ -18,6 +18,7 @@ fn a_partition_between_regions_gets_a_cap_verdict() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn the_baseline_network_delays_a_run_without_faults_and_is_verified() {
     let scene = Scene::new();
     // The limit ignores the last latency bound of the run, which one slow request can raise to 3 s.

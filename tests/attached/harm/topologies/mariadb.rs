@@ -195,6 +195,7 @@ fn pair() -> Topology {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn only_the_named_server_of_a_pair_gets_writes() {
     pair().check();
 }
