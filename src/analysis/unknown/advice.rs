@@ -144,7 +144,10 @@ fn of_fault(reason: &Unverified) -> &'static str {
         NoHttp => {
             "select a link with plain HTTP/1, or use `lost-responses` for TLS and other protocols"
         }
-        NoLinkEvidence { .. } | NoPartition { .. } => TEST_FAULTS,
+        NoLinkEvidence { .. } => {
+            "select links whose nodes are up and exchange traffic during the fault, lengthen it, or run `splitbrain doctor`"
+        }
+        NoPartition { .. } => TEST_FAULTS,
         EarlyRestart => {
             "stop the socket unit, timer or monitor that starts the server, and run again"
         }

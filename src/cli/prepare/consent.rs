@@ -450,7 +450,11 @@ fn per_phase(plan: &RunSpec, name: impl Fn(&FaultSpec) -> Option<String>) -> Opt
         plan.target.has_pods() && fault.kind().is_some_and(|it| it.leaves == NodeState::Ended)
     };
     let describe = |phase: &PhaseSpec| {
-        let longest = format!("for up to {}", duration::format(phase.longest()));
+        // A fault with a length of its own has that in its name.
+        let has_lengths =
+            phase.faults().iter().any(|it| !it.timing.lasts.is_zero() && name(it).is_some());
+        let bound = if has_lengths { "in a phase of up to" } else { "for up to" };
+        let longest = format!("{bound} {}", duration::format(phase.longest()));
         let mut parts = Vec::new();
         for (awaits, length) in [(false, longest.as_str()), (true, "until Kubernetes restarts it")]
         {

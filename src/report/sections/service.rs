@@ -51,8 +51,8 @@ fn with_address(
     let classes = address.reads.iter().chain(&address.writes);
     let worst = classes.max_by_key(|it| it.total).filter(|_| !own.is_zero());
     let clause = worst.map(|it| {
-        let place = place(data, it, address.faults);
-        format!("the application's address{scope} was down for {it}{place}")
+        let (longest, place) = (longest_outage(it), place(data, it, address.faults));
+        format!("the application's address{scope} was down for {it}{longest}{place}")
     });
     match clause {
         Some(clause) if own > other + RESOLUTION && other.is_zero() => {
@@ -166,16 +166,20 @@ fn place(data: &RunData, worst: &ClassDowntime, affected: usize) -> String {
     }
 }
 
+/// ` (longest outage 3 s)`, unless that is all of the downtime.
+fn longest_outage(downtime: &ClassDowntime) -> String {
+    match downtime.total.time < downtime.longest_outage + RESOLUTION {
+        true => String::new(),
+        false => format!(" (longest outage {})", text::length(downtime.longest_outage, false)),
+    }
+}
+
 /// `down` is not empty, and has the longer downtime first.
 fn outages_in_words(down: &[&ClassDowntime]) -> String {
     let is_most_of = |part: Duration, whole: Duration| 10 * part >= 9 * whole;
     let requests = |names: &str, worst: &ClassDowntime| {
         let shard = if worst.is_of_some_keys { " of some keys" } else { "" };
-        let parts = match worst.total.time < worst.longest_outage + RESOLUTION {
-            true => String::new(),
-            false => format!(" (longest outage {})", text::length(worst.longest_outage, false)),
-        };
-        format!("{names}{shard} for {worst}{parts}")
+        format!("{names}{shard} for {worst}{}", longest_outage(worst))
     };
     let own = |it: &&ClassDowntime| match it.class {
         Class::Read => requests("served reads", it),

@@ -2,6 +2,7 @@
 //! of the application's address if it is longer.
 
 use std::cmp::Ordering::Greater;
+use std::cmp::Reverse;
 use std::time::Duration;
 
 use splitbrain_checkers::availability::Class;
@@ -51,7 +52,7 @@ fn has_binding_address(run: &RunData) -> bool {
     run.plan.target.survey.application.as_ref().is_some_and(ApplicationAddress::is_binding)
 }
 
-/// `writes from 12.874 s, in partition 2`.
+/// `writes from 12.874 s, in partition 2`, where the longest outage began.
 fn place(
     run: &RunData,
     fault: Option<usize>,
@@ -59,8 +60,9 @@ fn place(
     location: &str,
     downtime: &Downtime,
 ) -> String {
-    let Some(first) = downtime.outages.first() else { return "no outage of the service".into() };
+    let longest = downtime.outages.iter().min_by_key(|it| Reverse(it.length()));
+    let Some(longest) = longest else { return "no outage of the service".into() };
     let shard = if downtime.is_of_shard() { " of some keys" } else { "" };
     let fault = fault.map(|it| format!(", in {} {}", run.stretch(), it + 1)).unwrap_or_default();
-    format!("{class}{shard}{location} from {}{fault}", first.during.start)
+    format!("{class}{shard}{location} from {}{fault}", longest.during.start)
 }

@@ -10,6 +10,7 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use launch::Surroundings;
 use plain::PlainProcess;
 use splitbrain_spec::{Clients, NodeSpec, TargetSpec};
 use splitbrain_support::netns;
@@ -150,7 +151,8 @@ impl Listener {
         }
         match command.filter(|it| proposal::is_complete(it)) {
             Some(command) => {
-                plain::require_program(machine, process, command).await?;
+                let surroundings = Surroundings::read(machine, process).await?;
+                surroundings.require_program(machine, command).await?;
                 Ok(Arc::new(PlainProcess::new(node, command)))
             }
             None => {

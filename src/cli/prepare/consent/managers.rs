@@ -99,8 +99,8 @@ pub fn require_known_programs(plan: &RunSpec, faults: Faults) -> Result<(), Exit
     }
     let programs = &plan.target.survey.bypasses;
     Err(stop(&format!(
-        "it is unknown whether {} would replace an isolated leader. Add `--applications {}` if not, or else \
-         `--failover=true`",
+        "it is unknown whether {} would replace an isolated leader. Add `--applications {}` if not. For a failover \
+         manager, add `--supporting NAME=PID`, or `--failover=true` to leave it out of the faults",
         text::list(programs),
         quoted(&programs.join(","))
     )))

@@ -44,13 +44,15 @@ pub async fn find(target: &TargetSpec) -> Vec<Hazard> {
     let inspected = inspected.await;
     let has_watchdog =
         inspected.iter().flat_map(|it| &it.2).any(|it| it.is_patroni() && it.has_watchdog());
+    let running =
+        Vec::from_iter(inspected.iter().map(|(node, _, processes, _)| (*node, &processes[..])));
+    hazards.extend(addresses::hazards(target, &running).await);
     for (node, machine, processes, rewind) in inspected {
         for hazard in conditional.iter().filter(|it| it.node == node.name) {
             hazards.extend(confirmed(hazard, &processes, machine).await);
         }
         hazards.extend(rewind.filter(|_| target.nodes.database().len() > 1));
         hazards.extend(watchdog(node, &processes, has_watchdog));
-        hazards.extend(addresses::hazard(target, node, &processes).await);
         hazards.extend(storage::hazards(target, node, &processes));
         hazards.extend(servers::hazards(target, node, &processes));
     }

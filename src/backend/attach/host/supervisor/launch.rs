@@ -56,6 +56,25 @@ impl Surroundings {
         })
     }
 
+    /// Fails if the shell would not find the program of `command`, which would leave the server down.
+    pub async fn require_program(
+        &self,
+        machine: &dyn Machine,
+        command: &str,
+    ) -> Result<(), String> {
+        let is_literal =
+            |word: &&str| word.chars().all(|it| it.is_alphanumeric() || "/._-".contains(it));
+        let program = command.split_whitespace().find(|it| *it != "exec");
+        let Some(program) = program.filter(is_literal) else { return Ok(()) };
+        let path = self.environment.split('\0').find(|it| it.starts_with("PATH="));
+        let lookup =
+            ["/bin/sh", "-c", r#"cd "$1" && command -v "$2""#, "sh", &self.directory, program];
+        let words = Vec::from_iter(["env", "-i"].into_iter().chain(path).chain(lookup));
+        run(machine, &words).await.map(drop).map_err(|_| {
+            format!("the server's shell would not find `{program}` of its start command. Give the absolute path")
+        })
+    }
+
     /// Starts `command` in the background, unless something listens at the address.
     pub fn script(&self, command: &str, address: SocketAddr) -> String {
         let Privileges { user, group, groups, umask, open_files } = &self.privileges;

@@ -24,7 +24,8 @@ kill -KILL $(family "$1") 2>/dev/null
 true
 "#;
 
-/// After SIGTERM, PostgreSQL waits until every client has disconnected.
+/// After SIGTERM, PostgreSQL waits until every client has disconnected. An existing cluster has no recipe with a
+/// `stop-signal`, so the process itself says what it is.
 const STOP: &str = r#"
 case $(cat "/proc/$1/comm") in
 postgres | postmaster) kill -INT "$1" ;;
@@ -61,28 +62,6 @@ pub async fn obstacle(
     }
     let lacks_setpriv = run(machine, &["sh", "-c", "command -v setpriv"]).await.is_err();
     Ok(lacks_setpriv.then(|| "a start command requires `setpriv` of util-linux".into()))
-}
-
-/// Fails if the shell would not find the program of `command`, which would leave the server down.
-pub async fn require_program(
-    machine: &dyn Machine,
-    process: u32,
-    command: &str,
-) -> Result<(), String> {
-    let is_literal =
-        |word: &&str| word.chars().all(|it| it.is_alphanumeric() || "/._-".contains(it));
-    let program = command.split_whitespace().find(|it| *it != "exec");
-    let Some(program) = program.filter(is_literal) else { return Ok(()) };
-    let environment = machine.read(&format!("/proc/{process}/environ")).await;
-    let environment = environment.map_err(|error| error.to_string())?;
-    let environment = String::from_utf8_lossy(&environment);
-    let path = environment.split('\0').find(|it| it.starts_with("PATH="));
-    let directory = format!("/proc/{process}/cwd");
-    let lookup = ["/bin/sh", "-c", r#"cd "$1" && command -v "$2""#, "sh", &directory, program];
-    let words = Vec::from_iter(["env", "-i"].into_iter().chain(path).chain(lookup));
-    run(machine, &words).await.map(drop).map_err(|_| {
-        format!("the server's shell would not find `{program}` of its start command. Give the absolute path")
-    })
 }
 
 impl PlainProcess {

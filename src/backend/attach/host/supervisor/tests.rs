@@ -37,7 +37,10 @@ impl Machine for FakeHost {
             ["cat", _, "/proc/8/cmdline"] => "python3\0/usr/bin/patroni\0db.yml\0".into(),
             ["cat", _, path] if path.ends_with("/cmdline") => "cron\0".into(),
             ["cat", _, "/proc/102/environ"] => "PATH=/opt\0".into(),
-            ["env", "-i", "PATH=/opt", .., program] => {
+            ["cat", _, "/proc/102/status"] => std::fs::read_to_string("/proc/self/status").unwrap(),
+            ["cat", _, "/proc/102/limits"] => std::fs::read_to_string("/proc/self/limits").unwrap(),
+            ["sh", "-c", _, "sh", "102"] => "/srv\0/dev/null\0/dev/null\0net:[1]\0\0\0\0".into(),
+            ["env", "-i", "PATH=/opt", .., "/srv", program] => {
                 let status = (*program != "store").into();
                 return Ok(Output { status, stdout: Vec::new(), stderr: Vec::new() });
             }
