@@ -29,6 +29,8 @@ pub struct Investigation<'a> {
     plan: RunSpec,
     failure: Failure,
     is_of_limit: bool,
+    /// The plan without the user's client, if the run has one that can be replaced.
+    pub built_in: Option<RunSpec>,
     pub experiments: Experiments,
 }
 
@@ -48,8 +50,10 @@ impl<'a> Investigation<'a> {
         else {
             return Ok(None);
         };
-        let built_in = planner.control(&plan, &Control::BuiltInClient).ok();
-        let views = built_in.as_ref().map(RunSpec::views).unwrap_or_default();
+        let built_in =
+            candidates.has_client.then(|| planner.control(&plan, &Control::BuiltInClient));
+        let built_in = built_in.and_then(Result::ok);
+        let views = built_in.as_ref().unwrap_or(&plan).views();
         candidates.is_type_emulated =
             views.iter().any(|it| it.member == data.plan.member && it.is_emulated());
         if !plan.target.is_attached() {
@@ -68,7 +72,8 @@ impl<'a> Investigation<'a> {
             trials: Vec::new(),
         };
         let is_of_limit = reason.source == Source::Limit;
-        let mut investigation = Investigation { planner, plan, failure, is_of_limit, experiments };
+        let mut investigation =
+            Investigation { planner, plan, failure, is_of_limit, built_in, experiments };
         investigation.exclude_fixed_settings();
         Ok(Some(investigation))
     }

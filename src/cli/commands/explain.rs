@@ -10,7 +10,7 @@ use splitbrain_campaign::interrupt::Interrupt;
 use splitbrain_campaign::recorded::{self, Kind};
 use splitbrain_plan::{Planner, stored_secrets};
 use splitbrain_report::conclude::{Conclusion, conclude_views};
-use splitbrain_spec::{ConsentFlags, Control, RunRequest, RunSpec};
+use splitbrain_spec::{ConsentFlags, RunRequest, RunSpec};
 use splitbrain_store::RunFolder;
 use splitbrain_support::exit::Exit;
 use splitbrain_support::heartbeat::analysing;
@@ -127,9 +127,7 @@ pub(super) fn explain(directory: &Path, permission: &Permission) -> Result<Concl
     let Some(mut investigation) = investigation.map_err(unreadable)? else { return Ok(conclusion) };
     if plan.target.is_attached() {
         // The built-in client writes keys of its own, which the confirmation must name.
-        let has_client = investigation.experiments.candidates.has_client;
-        let built_in = has_client.then(|| planner.control(&plan, &Control::BuiltInClient).ok());
-        for mut plan in [plan].into_iter().chain(built_in.flatten()) {
+        for mut plan in [plan].into_iter().chain(investigation.built_in.clone()) {
             consent::ask(&mut plan, Faults::Repeated, permission.yes)?;
             attach::preflight(&plan).map_err(refuse)?;
         }
