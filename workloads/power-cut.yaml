@@ -15,7 +15,7 @@ timeout: 1s                           # then the outcome is indeterminate
 
 phases:
   - healthy: 5s
-  - power-cut: all                    # add `keep: 50%` to keep half of the unsynced sectors
+  - power-cut: all                    # add `keep: 50%` to keep half of the unsynced data
     for: 3s
   - healthy: 10s                      # measures recovery
   - settle: 15s                       # final reads until all nodes agree

@@ -4,6 +4,7 @@ use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
 use std::io;
 use std::os::fd::AsRawFd;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -24,6 +25,10 @@ impl Entry {
 
     pub fn path(&self) -> PathBuf {
         path_of(&self.folder).join(&self.name)
+    }
+
+    pub fn inode(&self) -> io::Result<u64> {
+        Ok(fs::symlink_metadata(self.path())?.ino())
     }
 
     /// Its current path relative to `root`, or only its name if the kernel cannot report that.

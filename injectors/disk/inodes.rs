@@ -8,6 +8,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
 
 use fuser::{Errno, FileAttr, FileHandle, FileType, INodeNo, Owner};
 use nix::fcntl::AtFlags;
@@ -15,9 +16,12 @@ use nix::libc;
 use nix::unistd::{Gid, Uid, fchownat};
 
 use super::base::{Base, Lower};
+use super::breakpoint::FileCall;
 use super::entry::{Entry, hold, path_of};
 use super::gate::Gate;
-use super::store::{Store, SyncCall};
+use super::lapses::Lapses;
+use super::model::{Change, SyncCall};
+use super::store::Store;
 use super::trouble::{Call, Troubles};
 use super::writers::Writers;
 
@@ -34,6 +38,7 @@ pub struct Shared {
     pub is_off: AtomicBool,
     /// See [`Damage::was_written`](super::Damage::was_written).
     pub was_written: AtomicBool,
+    lapses: Mutex<Lapses>,
     lower: Option<Lower>,
     on_failure: OnFailure,
     /// The backing directory of the mount point.
@@ -70,6 +75,7 @@ impl Shared {
             writers: Writers::default(),
             is_off,
             was_written,
+            lapses: Mutex::default(),
             lower,
             on_failure,
             root_path,
@@ -103,6 +109,17 @@ impl Shared {
 
     fn inodes(&self) -> MutexGuard<'_, HashMap<u64, Inode>> {
         self.inodes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub fn lapses(&self) -> MutexGuard<'_, Lapses> {
+        self.lapses.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Records the result of a call. Those that fail only because the power is off are not the program's.
+    pub fn observe(&self, call: Option<FileCall>, paths: &[PathBuf], is_complete: bool) {
+        if let Some(call) = call.filter(|_| !self.is_off.load(Ordering::SeqCst)) {
+            self.lapses().observe(call, paths, is_complete, Instant::now());
+        }
     }
 
     pub fn held(&self, inode: INodeNo) -> io::Result<Arc<File>> {
@@ -202,31 +219,46 @@ impl Shared {
         from: u64,
         bytes: &[u8],
     ) -> io::Result<usize> {
-        self.was_written.store(true, Ordering::Relaxed);
         if self.is_off.load(Ordering::SeqCst) {
+            self.was_written.store(true, Ordering::Relaxed);
             return Ok(bytes.len());
         }
         self.troubles.check(Call::Write)?;
-        let count = self.store.write(inode.0, &self.contents(inode)?, from, bytes)?;
-        self.store.note_writer(inode.0, handle.0);
-        Ok(count)
+        self.write_back(inode, handle, from, bytes)
+    }
+
+    /// Writes whatever the faults are.
+    pub fn write_back(
+        &self,
+        inode: INodeNo,
+        handle: FileHandle,
+        from: u64,
+        bytes: &[u8],
+    ) -> io::Result<usize> {
+        self.was_written.store(true, Ordering::Relaxed);
+        self.store.write((inode.0, &self.contents(inode)?), handle.0, from, bytes)
     }
 
     pub fn sync_file(&self, inode: INodeNo, call: SyncCall) -> io::Result<()> {
-        self.troubles.check(Call::Fsync).inspect_err(|_| self.store.fail_sync(inode.0))?;
+        let fail = |_: &io::Error| self.store.record(Change::FailedSync(inode.0));
+        self.troubles.check(Call::Fsync).inspect_err(fail)?;
         self.check_power()?;
-        self.store.sync_file(inode.0, call)
-    }
-
-    pub fn sync_directory(&self) -> io::Result<()> {
-        self.troubles.check(Call::Fsync)?;
-        self.check_power()?;
-        self.store.commit();
+        self.store.record(Change::Sync(inode.0, call));
         Ok(())
     }
 
-    pub fn close(&self, inode: INodeNo) -> io::Result<()> {
-        if self.is_off.load(Ordering::SeqCst) { Ok(()) } else { self.store.close(inode.0) }
+    pub fn sync_directory(&self, directory: INodeNo) -> io::Result<()> {
+        self.troubles.check(Call::Fsync)?;
+        self.check_power()?;
+        // The kernel knows the root by another number than the store.
+        self.store.record(Change::SyncDirectory(self.held(directory)?.metadata()?.ino()));
+        Ok(())
+    }
+
+    pub fn close(&self, inode: INodeNo) {
+        if !self.is_off.load(Ordering::SeqCst) {
+            self.store.record(Change::Close(inode.0));
+        }
     }
 
     fn check_power(&self) -> io::Result<()> {

@@ -1,8 +1,28 @@
 //! The parameters and the result of a power cut.
 
+use std::fmt;
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 
 use super::draw;
+
+/// A file system whose behaviour in a power cut is modelled, with its default options.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum FileSystem {
+    Ext4,
+    Xfs,
+}
+
+impl fmt::Display for FileSystem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            FileSystem::Ext4 => "ext4",
+            FileSystem::Xfs => "XFS",
+        })
+    }
+}
 
 /// Totals of what a power cut discarded.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -18,13 +38,29 @@ pub struct Lost {
 }
 
 /// A file that lost unsynced data in a power cut.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct LostFile {
     /// Relative to the mount point.
     pub path: String,
     /// Counted from the first to the last changed byte of each discarded sector.
     pub bytes: u64,
+    /// Set if it got its name before its data was synced, and kept that name.
+    #[serde(default)]
+    pub renamed: Option<Renamed>,
+    /// Set if the other file system keeps some of that data.
+    #[serde(default)]
+    pub only_on: Option<FileSystem>,
+    /// Whether it has the length of an append without its data, which only ext4 leaves.
+    #[serde(default)]
+    pub ends_in_zeros: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Renamed {
+    pub from: String,
+    /// How long before the power cut.
+    pub before: Duration,
 }
 
 /// An unsynced directory change that a power cut undid. Paths are relative to the mount point.
@@ -38,8 +74,8 @@ pub enum UndoneChange {
 }
 
 /// `rename of a.tmp to a`.
-impl std::fmt::Display for UndoneChange {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+impl fmt::Display for UndoneChange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             UndoneChange::Create { path } => write!(f, "creation of {path}"),
             UndoneChange::Remove { path } => write!(f, "removal of {path}"),
@@ -58,6 +94,21 @@ impl UndoneChange {
     }
 }
 
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Undone {
+    #[serde(flatten)]
+    pub change: UndoneChange,
+    /// Set if the other file system had committed it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub only_on: Option<FileSystem>,
+}
+
+impl From<UndoneChange> for Undone {
+    fn from(change: UndoneChange) -> Undone {
+        Undone { change, only_on: None }
+    }
+}
+
 /// The full result of a power cut.
 #[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -70,20 +121,33 @@ pub struct Damage {
     pub was_written: bool,
     /// The newest first.
     #[serde(default)]
-    pub undone: Vec<UndoneChange>,
+    pub undone: Vec<Undone>,
 }
 
 /// The unsynced data that survives a power cut.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[derive(Debug, Default, Clone, Copy, Serialize, Deserialize)]
 pub struct Survivors {
     /// From 0 (nothing) to 1 (everything).
     pub share: f64,
     /// The same seed selects the same sectors.
     pub seed: u64,
+    /// Without one, XFS decides if it loses more than ext4 can.
+    pub file_system: Option<FileSystem>,
 }
 
 impl Survivors {
     pub(super) fn include(&self, file: u64, sector: u64) -> bool {
-        ((draw(&[self.seed, file, sector]) >> 11) as f64) < self.share * (1_u64 << 53) as f64
+        fraction(&[self.seed, file, sector]) < self.share
     }
+
+    /// How many of the oldest records of a journal survive. Every number can, and their mean is near the share.
+    pub(super) fn prefix(&self, records: usize) -> usize {
+        let part = fraction(&[self.seed]).powf(1.0 / self.share - 1.0);
+        records.min((part * (records + 1) as f64) as usize)
+    }
+}
+
+/// At least 0, and less than 1.
+fn fraction(words: &[u64]) -> f64 {
+    (draw(words) >> 11) as f64 / (1_u64 << 53) as f64
 }

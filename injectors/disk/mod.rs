@@ -8,7 +8,7 @@
 //! let disk = Disk::mount(Path::new("data"), Path::new("behind"))?;
 //! std::fs::write("data/new", "not synced")?;
 //! disk.power_off();
-//! let lost = disk.power_on(Survivors { share: 0.0, seed: 1 })?;
+//! let lost = disk.power_on(Survivors::default())?;
 //! assert_eq!(lost.files, 1);
 //! assert!(!std::fs::exists("data/new")?);
 //! # Ok(()) }
@@ -21,16 +21,8 @@
 //!
 //! # Durability model
 //!
-//! The model follows ext4 with its default options.
-//!
-//! - A file's data is durable after that file is synced.
-//! - Directory changes, truncations and new lengths are journalled in order. A sync of any directory
-//!   commits the journal. So does `fsync` of a file that changed since the last commit, and `fdatasync`
-//!   of a file that is new, has a new length or has new blocks.
-//! - A file's new blocks are written back with the journal when it is renamed over another file, or
-//!   closed after a truncation to zero (`auto_da_alloc`).
-//! - The blocks of a failed sync stay unsynced until they are written again, even if a later sync
-//!   succeeds. Reads return the new contents until the next power cut.
+//! A power cut leaves a state that ext4 or XFS can leave with default options. The section "Durability model" of
+//! docs/faults.md defines them. Unsynced data is in memory twice, once in the backing files and once in the model.
 //!
 //! # Limits
 //!
@@ -38,24 +30,26 @@
 //! - There is no background writeback and no periodic commit.
 //! - Permissions, owners and timestamps are not rolled back by a power cut.
 //! - Extended attributes, `O_TMPFILE` and `RENAME_EXCHANGE` are not supported.
-//! - After a truncation to zero, the first close that follows a write flushes the file. On ext4 only the
-//!   first close does, and XFS can leave the file empty.
+//! - After a truncation, the first close that follows a write flushes the file. On ext4 only the first close does.
 
 mod base;
 mod breakpoint;
-mod changed;
+mod contents;
 mod entry;
 mod flip;
 mod gate;
 mod inodes;
+mod lapses;
 mod loss;
 mod memory;
+mod model;
 mod mounted;
 mod pattern;
 mod reply;
 mod store;
 mod trouble;
 mod truncate;
+mod undo;
 mod writers;
 
 use std::fs::File;
@@ -65,6 +59,7 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
+use std::time::Instant;
 
 use fuser::{BackgroundSession, Config, MountOption, Notifier, SessionACL};
 
@@ -73,6 +68,7 @@ use crate::ask_for_short_slices;
 use entry::path_of;
 use inodes::Shared;
 use memory::Memory;
+use model::Change;
 use mounted::Mounted;
 use store::Store;
 
@@ -80,7 +76,8 @@ pub use base::{Base, BaseFile};
 pub use breakpoint::{ArmedBreakpoint, At, Breakpoint, FileCall};
 pub use flip::Flip;
 pub use gate::CallCounts;
-pub use loss::{Damage, Lost, LostFile, Survivors, UndoneChange};
+pub use lapses::{CallSet, FailedCall};
+pub use loss::{Damage, FileSystem, Lost, LostFile, Renamed, Survivors, Undone, UndoneChange};
 pub use trouble::{Call, Trouble};
 pub use truncate::Truncation;
 
@@ -93,6 +90,8 @@ pub struct Disk {
     sessions: Mutex<Vec<BackgroundSession>>,
     config: Config,
     shared: Arc<Shared>,
+    /// When the power was last cut.
+    cut: Mutex<Instant>,
     // Dropped last: the files are in it.
     memory: Memory,
 }
@@ -152,7 +151,8 @@ impl Disk {
             MountOption::NoAtime,
             set_id,
         ];
-        let disk = Disk { sessions: Mutex::default(), config, shared, memory };
+        let (sessions, cut) = (Mutex::default(), Mutex::new(Instant::now()));
+        let disk = Disk { sessions, config, shared, cut, memory };
         disk.add_mount(folder)?;
         Ok(disk)
     }
@@ -182,7 +182,8 @@ impl Disk {
 
     /// Makes everything on the disk durable.
     pub fn sync(&self) {
-        self.shared.store.sync_all();
+        self.shared.store.record(Change::SyncAll);
+        self.shared.lapses().restart();
         self.shared.was_written.store(false, Ordering::Relaxed);
     }
 
@@ -190,7 +191,8 @@ impl Disk {
     pub fn flush(&self) -> bool {
         let is_on = !self.shared.is_off.load(Ordering::SeqCst);
         if is_on {
-            self.shared.store.sync_all();
+            self.shared.store.record(Change::SyncAll);
+            self.shared.lapses().sync_all();
         }
         is_on
     }
@@ -204,10 +206,11 @@ impl Disk {
     /// stops every program at once, so pause the programs first and kill them while the power is off.
     pub fn power_off(&self) {
         self.shared.is_off.store(true, Ordering::SeqCst);
+        *self.cut.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
     }
 
-    /// Discards what was unsynced at the power cut, except for `survivors`. Sectors survive
-    /// independently (torn writes), journalled changes oldest first. No file may be open for writing.
+    /// Discards what was unsynced at the power cut, except for `survivors`. No file may be open for
+    /// writing.
     ///
     /// # Errors
     /// If a backing file cannot be written.
@@ -220,12 +223,14 @@ impl Disk {
     /// # Errors
     /// If a backing file cannot be written.
     pub fn power_on_with_damage(&self, survivors: Survivors) -> io::Result<Damage> {
-        // The kernel still holds dirty mapped pages. They are flushed here, and ignored.
-        self.forget_contents();
         if self.shared.troubles.is_full() {
             self.memory.empty()?;
         }
-        let (damage, entries) = self.shared.store.take_back(survivors)?;
+        // The kernel still holds dirty mapped pages, which this flushes.
+        self.forget_contents();
+        let (mut damage, entries) = self.shared.store.take_back(survivors)?;
+        let cut = *self.cut.lock().unwrap_or_else(PoisonError::into_inner);
+        self.shared.lapses().power_cut(&mut damage, cut);
         self.shared.is_off.store(false, Ordering::SeqCst);
         self.forget_contents();
         for notifier in self.notifiers() {
@@ -257,12 +262,7 @@ impl Disk {
         let discarded =
             self.shared.store.take_back_from(writers, &self.shared.writers, survivors)?;
         self.forget_contents();
-        Ok(discarded.map(|(lost, files)| Damage {
-            lost,
-            files,
-            was_written: self.was_written(),
-            undone: Vec::new(),
-        }))
+        Ok(discarded.map(|it| Damage { was_written: self.was_written(), ..it }))
     }
 
     /// Starts a fault that lasts until [`Disk::end`].
@@ -342,6 +342,17 @@ impl Disk {
     /// patterns of each kind of call are counted.
     pub fn take_call_counts(&self) -> CallCounts {
         self.shared.gate.take_counts()
+    }
+
+    /// The first writes and syncs that failed or were short since the last use of this method.
+    pub fn take_failed_calls(&self) -> Vec<FailedCall> {
+        self.shared.lapses().take_failed()
+    }
+
+    /// The writes to files that never had a sync, lost data in a power cut and were opened afterwards, and the
+    /// renames that no sync of their directory ever followed. Renames before the last [`Disk::sync`] do not count.
+    pub fn never_synced(&self) -> CallSet {
+        self.shared.lapses().never_synced()
     }
 
     /// While set, calls are not counted and hit no breakpoint.

@@ -28,8 +28,8 @@ use nix::unistd::{Whence, linkat, lseek};
 use super::breakpoint::FileCall;
 use super::entry::path_of;
 use super::inodes::{Shared, own};
+use super::model::{Change, SyncCall};
 use super::reply::{answer, change};
-use super::store::SyncCall;
 use super::trouble::Call;
 use super::writers::READER;
 
@@ -154,7 +154,7 @@ impl Filesystem for Mounted {
                 let follow = UtimensatFlags::FollowSymlink;
                 utimensat(AT_FDCWD, &path_of(&held), &accessed, &modified, follow)?;
             }
-            shared.store.touch(inode.0);
+            shared.store.record(Change::Touch(inode.0));
             shared.attributes(inode)
         };
         // Writeback also sets timestamps, and must not fail.
@@ -272,6 +272,9 @@ impl Filesystem for Mounted {
     }
 
     fn open(&self, request: &Request, inode: INodeNo, flags: OpenFlags, _: bool, reply: ReplyOpen) {
+        if self.shared.lapses().awaits_open() {
+            self.shared.path(inode, None).into_iter().for_each(|it| self.shared.lapses().open(&it));
+        }
         let opened = self.shared.readable(inode).map(|_| match flags.0 & libc::O_ACCMODE {
             libc::O_RDONLY => READER,
             _ => self.shared.writers.open(inode, request.pid()),
@@ -357,23 +360,26 @@ impl Filesystem for Mounted {
         from: u64,
         bytes: &[u8],
         write_flags: WriteFlags,
-        flags: OpenFlags,
+        _: OpenFlags,
         _: Option<LockOwner>,
         reply: ReplyWrite,
     ) {
-        // Stores to mapped memory survive a kill, so their writeback is never held or failed.
+        // Stores to mapped memory survive a kill, so their writeback is never held. After a power cut it brings the
+        // stores from before, which are unsynced data like any other.
         if write_flags.contains(WriteFlags::FUSE_WRITE_CACHE) {
-            let written = self.shared.write(inode, handle, from, bytes);
+            let written = match self.shared.is_off.load(Ordering::SeqCst) {
+                true => self.shared.write_back(inode, handle, from, bytes),
+                false => self.shared.write(inode, handle, from, bytes),
+            };
             return answer!(self.shared, reply, written, count => reply.written(count as u32));
         }
         let (paths, bytes) = (self.shared.path(inode, None), bytes.to_vec());
+        let own_paths = Vec::from_iter(paths.clone());
+        // For `O_SYNC` and `O_DSYNC`, the kernel sends a sync after the write (`generic_write_sync`).
         let write = move |shared: &Shared| {
             let count = shared.write(inode, handle, from, &bytes)?;
-            // Newer kernels also send an fsync request. Older ones only set this flag.
-            if flags.0 & libc::O_DSYNC != 0 && !shared.is_off.load(Ordering::SeqCst) {
-                let is_full = flags.0 & libc::O_SYNC == libc::O_SYNC;
-                let call = if is_full { SyncCall::Fsync } else { SyncCall::Fdatasync };
-                shared.store.sync_file(inode.0, call)?;
+            if count < bytes.len() {
+                shared.observe(Some(FileCall::Write), &own_paths, false);
             }
             Ok(count as u32)
         };
@@ -381,7 +387,8 @@ impl Filesystem for Mounted {
     }
 
     fn flush(&self, _: &Request, inode: INodeNo, _: FileHandle, _: LockOwner, reply: ReplyEmpty) {
-        answer!(self.shared, reply, self.shared.close(inode), () => reply.ok());
+        self.shared.close(inode);
+        reply.ok();
     }
 
     fn fsync(
@@ -402,7 +409,8 @@ impl Filesystem for Mounted {
 
     fn fsyncdir(&self, _: &Request, folder: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
         self.wait_for_disk(move |shared| {
-            let (paths, sync) = (shared.path(folder, None), |it: &Shared| it.sync_directory());
+            let (paths, sync) =
+                (shared.path(folder, None), move |it: &Shared| it.sync_directory(folder));
             change!(shared, reply, (FileCall::Fsync, paths), sync, () => reply.ok());
         });
     }
@@ -421,7 +429,7 @@ impl Filesystem for Mounted {
             shared.troubles.check(Call::Write)?;
             let (contents, mode) =
                 (shared.contents(inode)?, FallocateFlags::from_bits_retain(mode));
-            shared.store.allocate(inode.0, &contents, mode, (from, length))
+            shared.store.allocate(inode.0, &contents, mode, from..from + length)
         };
         let paths = self.shared.path(inode, None);
         change!(&self.shared, reply, (FileCall::Truncate, paths), allocate, () => reply.ok());

@@ -14,13 +14,15 @@ macro_rules! answer {
 macro_rules! change {
     ($shared:expr, $reply:ident, ($call:expr, $paths:expr), $apply:expr, $value:pat => $answer:expr) => {{
         let shared = std::sync::Arc::clone($shared);
+        let (call, paths): (_, Vec<_>) = ($call.into(), $paths.into_iter().collect());
+        let own_paths = paths.clone();
         let apply = Box::new(move || {
             let result: std::io::Result<_> = $apply(&shared);
             let is_ok = result.is_ok();
+            shared.observe(call, &own_paths, is_ok);
             let send = Box::new(move || answer!(shared, $reply, result, $value => $answer));
             $crate::disk::gate::Response { is_ok, send }
         });
-        let (call, paths) = ($call.into(), $paths.into_iter().collect());
         $shared.gate.submit($crate::disk::gate::Change { call, paths, apply });
     }};
 }

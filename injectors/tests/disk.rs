@@ -1,15 +1,16 @@
 //! The disk as programs see it, through the kernel. Requires /dev/fuse.
 
 mod breakpoints;
-mod ext4;
+mod file_systems;
 mod model;
 
+use std::collections::BTreeSet;
 use std::env;
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io::{self, Read, Write};
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
@@ -20,9 +21,10 @@ use nix::libc;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
-use splitbrain_injectors::disk::{Call, Disk, Lost, Survivors, Trouble};
+use splitbrain_injectors::disk::{Call, Disk, FileCall, FileSystem, Lost, Survivors, Trouble};
 
-const NOTHING: Survivors = Survivors { share: 0.0, seed: 0 };
+/// On ext4.
+const NOTHING: Survivors = Survivors { share: 0.0, seed: 0, file_system: Some(FileSystem::Ext4) };
 
 /// Whether the disk has reported a failure of its own. Each test has its own process.
 static HAS_FAILED: AtomicBool = AtomicBool::new(false);
@@ -99,6 +101,49 @@ fn only_what_was_asked_for_is_synced() {
     });
 }
 
+/// The kernel writes mapped pages back only after the power cut.
+#[test]
+fn stores_to_mapped_memory_are_unsynced_data() {
+    with_disk("stores_to_mapped_memory_are_unsynced_data", |disk, folder| {
+        let path = folder.join("mapped");
+        let program = "import mmap, sys\n\
+            file = open(sys.argv[1], 'r+b'); memory = mmap.mmap(file.fileno(), 3)\n\
+            memory[:] = b'new'; print(flush=True); input()";
+        for (share, expected, sectors) in [(0.0, b"old", (1, 0)), (1.0, b"new", (0, 1))] {
+            fs::write(&path, "old").unwrap();
+            disk.sync();
+            let mut writer = Command::new("python3");
+            writer.args(["-c", program]).arg(&path).stdin(Stdio::piped()).stdout(Stdio::piped());
+            let mut writer = writer.spawn().unwrap();
+            writer.stdout.take().unwrap().read_exact(&mut [0]).unwrap();
+            disk.power_off();
+            writer.kill().unwrap();
+            writer.wait().unwrap();
+            let lost = disk.power_on(Survivors { share, ..NOTHING }).unwrap();
+            assert_eq!((lost.sectors, lost.survived), sectors);
+            assert_eq!(fs::read(&path).unwrap(), expected);
+        }
+    });
+}
+
+#[test]
+fn a_synchronous_write_fails_with_its_sync_and_is_lost() {
+    with_disk("a_synchronous_write_fails_with_its_sync_and_is_lost", |disk, folder| {
+        let path = folder.join("file");
+        fs::write(&path, "old").unwrap();
+        disk.sync();
+        let file = File::options().write(true).custom_flags(libc::O_DSYNC).open(&path).unwrap();
+        disk.begin(Trouble::Errors(Call::Fsync)).unwrap();
+        file.write_all_at(b"new", 0).unwrap_err();
+        disk.end(Trouble::Errors(Call::Fsync)).unwrap();
+        drop(file);
+        let failed = disk.take_failed_calls().remove(0);
+        assert_eq!((failed.call, &*failed.path), (FileCall::Fsync, "file"));
+        cut_power(disk, NOTHING);
+        assert_eq!(fs::read(&path).unwrap(), b"old");
+    });
+}
+
 /// Nobody was told that it is synced.
 #[test]
 fn a_sync_under_way_does_not_count() {
@@ -128,7 +173,7 @@ fn sectors_survive_one_by_one() {
             let file = File::options().write(true).open(&path).unwrap();
             file.write_all_at(&[b'b'; 19_000], 1_000).unwrap();
             drop(file);
-            let lost = cut_power(disk, Survivors { share: 0.5, seed });
+            let lost = cut_power(disk, Survivors { share: 0.5, seed, ..NOTHING });
             (lost, fs::read(&path).unwrap())
         };
         let (lost, found) = torn(1);
@@ -154,12 +199,17 @@ fn sectors_survive_one_by_one() {
 fn what_was_cut_off_comes_back_whole() {
     with_disk("what_was_cut_off_comes_back_whole", |disk, folder| {
         let path = folder.join("file");
-        fs::write(&path, [b'a'; 50_000]).unwrap();
-        disk.sync();
-        fs::write(&path, [b'b'; 60_000]).unwrap();
-        // Of the two journalled changes, neither the truncation nor the flush at the close survives.
-        cut_power(disk, Survivors { share: 0.45, seed: 1 });
-        assert!(fs::read(&path).unwrap() == [b'a'; 50_000]);
+        let mut old_files = 0;
+        for seed in 0..12 {
+            fs::write(&path, [b'a'; 50_000]).unwrap();
+            disk.sync();
+            fs::write(&path, [b'b'; 60_000]).unwrap();
+            cut_power(disk, Survivors { share: 0.5, seed, ..NOTHING });
+            let found = fs::read(&path).unwrap();
+            assert!(found == [b'a'; 50_000] || !found.contains(&b'a'), "seed {seed}");
+            old_files += usize::from(found.contains(&b'a'));
+        }
+        assert!((1..12).contains(&old_files), "{old_files}");
     });
 }
 
@@ -167,18 +217,20 @@ fn what_was_cut_off_comes_back_whole() {
 fn a_truncation_survives_in_order_with_directory_changes() {
     with_disk("a_truncation_survives_in_order_with_directory_changes", |disk, folder| {
         let [log, before, after] = ["log", "before", "after"].map(|name| folder.join(name));
-        for (share, expected) in
-            [(0.4, (true, 9_000, false)), (0.7, (true, 10, false)), (1.0, (true, 10, true))]
-        {
+        let mut found = BTreeSet::new();
+        for seed in 0..30 {
             fs::write(&log, [b'a'; 9_000]).unwrap();
-            let _ = fs::remove_file(&before);
+            let _ = [&before, &after].map(fs::remove_file);
             disk.sync();
             File::create(&before).unwrap();
             File::options().write(true).open(&log).unwrap().set_len(10).unwrap();
             File::create(&after).unwrap();
-            cut_power(disk, Survivors { share, seed: 1 });
-            assert_eq!((before.exists(), fs::read(&log).unwrap().len(), after.exists()), expected);
+            cut_power(disk, Survivors { share: 0.5, seed, ..NOTHING });
+            found.insert((before.exists(), fs::read(&log).unwrap().len(), after.exists()));
         }
+        let prefixes =
+            [(false, 9_000, false), (true, 9_000, false), (true, 10, false), (true, 10, true)];
+        assert_eq!(found, prefixes.into());
     });
 }
 
@@ -316,18 +368,20 @@ fn as_many_bits_flip_as_asked_where_something_is_written() {
 }
 
 #[test]
-fn only_a_replacing_rename_keeps_unsynced_data() {
-    with_disk("only_a_replacing_rename_keeps_unsynced_data", |disk, folder| {
-        fs::write(folder.join("replaced"), "old").unwrap();
+fn by_default_a_file_that_was_renamed_before_its_sync_is_empty_and_named() {
+    let test = "by_default_a_file_that_was_renamed_before_its_sync_is_empty_and_named";
+    with_disk(test, |disk, folder| {
+        fs::write(folder.join("state"), "old").unwrap();
         disk.sync();
-        for name in ["replaced", "fresh"] {
-            fs::write(folder.join("temporary"), "new").unwrap();
-            fs::rename(folder.join("temporary"), folder.join(name)).unwrap();
-        }
+        fs::write(folder.join("temporary"), "new").unwrap();
+        fs::rename(folder.join("temporary"), folder.join("state")).unwrap();
         File::open(folder).unwrap().sync_all().unwrap();
-        cut_power(disk, NOTHING);
-        assert_eq!(fs::read(folder.join("replaced")).unwrap(), b"new");
-        assert_eq!(fs::read(folder.join("fresh")).unwrap(), b"");
+        disk.power_off();
+        let mut damage = disk.power_on_with_damage(Survivors::default()).unwrap();
+        assert_eq!(damage.files[0].only_on, Some(FileSystem::Xfs));
+        assert_eq!(damage.files.remove(0).renamed.unwrap().from, "temporary");
+        assert_eq!(fs::read(folder.join("state")).unwrap(), b"");
+        assert_eq!(disk.never_synced(), [(FileCall::Write, "state".into())].into());
     });
 }
 
@@ -365,7 +419,7 @@ fn retrying_a_failed_fsync_does_not_write_its_blocks() {
         file.sync_data().unwrap();
         drop(file);
         assert!(fs::read(&path).unwrap() == [b'b'; 12_288]);
-        cut_power(disk, Survivors { share: 1.0, seed: 1 });
+        cut_power(disk, Survivors { share: 1.0, ..NOTHING });
         assert!(fs::read(&path).unwrap() == [[b'a'; 4096], [b'b'; 4096], [0; 4096]].concat());
     });
 }
@@ -408,7 +462,7 @@ fn a_power_cut_names_the_files_that_lost_data() {
         fs::rename(folder.join("untouched"), folder.join("wal/moved")).unwrap();
         let damage = damage();
         assert_eq!(
-            Vec::from_iter(damage.undone.iter().map(ToString::to_string)),
+            Vec::from_iter(damage.undone.iter().map(|it| it.change.to_string())),
             ["rename of untouched to wal/moved", "creation of created", "removal of removed"]
         );
         let mut files: Vec<_> = damage.files.iter().map(|file| (&*file.path, file.bytes)).collect();

@@ -116,7 +116,7 @@ impl FaultRecord {
         fault_names::counts_no_disk_call(self).then(|| "the fault affected no disk call".into())
     }
 
-    /// Up to eight lines of plain text to print with the fault. For a power cut that discarded data,
+    /// A few lines of plain text to print with the fault. For a power cut that discarded data,
     /// they name the files. If a node can have called `syncfs`, the last one states that this has no effect.
     pub fn notes(&self) -> Vec<String> {
         self.notes_about("")
@@ -132,9 +132,10 @@ impl FaultRecord {
         self.effect().dropped.as_ref()?.ignored_syncs()
     }
 
-    /// What a power cut discarded, in one clause.
+    /// What a power cut discarded, or the first call that a disk fault failed, in one clause.
     pub fn loss(&self, clues: &str) -> Option<String> {
-        self.effect().dropped.as_ref()?.summary(clues)
+        let failed = || self.failed_calls().first().map(ToString::to_string);
+        self.effect().dropped.as_ref().map_or_else(failed, |it| it.summary(clues))
     }
 
     /// Records the effect that [`Ongoing::heal`](super::Ongoing::heal) returned.
@@ -147,7 +148,8 @@ impl FaultRecord {
     }
 }
 
-static NO_EFFECT: Effect = Effect { unverified: None, dropped: None, trigger: None };
+static NO_EFFECT: Effect =
+    Effect { unverified: None, dropped: None, failed_calls: Vec::new(), trigger: None };
 
 /// Writes `options` and `effect` as two keys of the record, each only if it is not empty.
 mod options_and_effect {

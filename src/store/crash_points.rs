@@ -14,6 +14,16 @@ pub struct CrashPoint {
     pub call: Call,
     /// Summed over all nodes.
     pub count: u64,
+    /// Set for the writes to a file that lost data, was opened again and never had a sync, and for the renames that
+    /// no sync of their directory ever followed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub never_synced: bool,
+}
+
+impl CrashPoint {
+    pub fn new(file: impl Into<String>, call: Call, count: u64) -> CrashPoint {
+        CrashPoint { file: file.into(), call, count, never_synced: false }
+    }
 }
 
 impl RunFolder {
@@ -41,7 +51,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let run = RunFolder::at(folder.path().to_path_buf());
         assert_eq!(run.crash_points().unwrap(), []);
-        let points = [CrashPoint { file: "*.snap".into(), call: Call::Rename, count: 3 }];
+        let points = [CrashPoint::new("*.snap", Call::Rename, 3)];
         run.write_crash_points(&points).unwrap();
         assert_eq!(run.crash_points().unwrap(), points);
         let text = std::fs::read_to_string(folder.path().join(CRASH_POINTS)).unwrap();

@@ -7,7 +7,7 @@ use splitbrain_checkers::history::Name;
 use splitbrain_injectors::disk::{Call, Flip, Trouble, Truncation};
 use splitbrain_support::{bytes, duration, text};
 
-use crate::effect::Unverified;
+use crate::effect::{Failed, Unverified};
 use crate::{
     Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState, Ongoing,
     Options,
@@ -124,6 +124,9 @@ impl Ongoing for Bad {
                 Trouble::Errors(_) => format!("{calls} failed with EIO"),
             });
         }
+        let failed =
+            self.context.each(|server| async { server.disk()?.take_failed_calls().await }).await?;
+        let failed_calls = Failed::of(self.context.names().zip(failed));
         // Restarts the servers that exited on an error.
         self.context.each(|server| server.start()).await?;
         if let Some(first) = self.flips.first() {
@@ -134,7 +137,7 @@ impl Ongoing for Bad {
             let lost = text::count(*lost as usize, "byte", "bytes");
             seen.push(format!("{node} lost the last {lost} of {}", file.display()));
         }
-        Ok((seen.join("; ").into(), Effect::unverified(unverified)))
+        Ok((seen.join("; ").into(), Effect { unverified, failed_calls, ..Effect::default() }))
     }
 }
 

@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use splitbrain_checkers::history::Name;
-use splitbrain_injectors::disk::{Damage, Lost, Survivors};
+use splitbrain_injectors::disk::{Damage, FileSystem, Lost, Survivors};
 use splitbrain_sandbox::SharedDisk;
 use splitbrain_support::text;
 
-use crate::effect::{Dropped, Unverified};
+use crate::dropped::Dropped;
+use crate::effect::Unverified;
 use crate::options::share;
 use crate::wipe::{WIPE, Wiped};
 use crate::{
@@ -23,12 +24,14 @@ pub const POWER_CUT: Fault = Fault {
             `wipe: true` discards all data) and restarts it when the fault ends",
     example: "all",
     done: "without power",
-    options: &[("keep", "50%"), WIPE],
+    options: &[("keep", "50%"), (FILESYSTEM, "ext4"), WIPE],
     subject: None,
     leaves: NodeState::Ended,
     may_lose_data: true,
     injector: &PowerCut,
 };
+
+const FILESYSTEM: &str = "filesystem";
 
 struct PowerCut;
 
@@ -39,13 +42,21 @@ impl Injector for PowerCut {
     }
 
     fn validate(&self, options: &Options) -> Vec<InvalidOption> {
-        let invalid = |message| InvalidOption { option: "keep", message, accepted: "`50%`".into() };
-        kept(options).err().map(invalid).into_iter().chain(wipe::validate(options)).collect()
+        let invalid = |option, accepted: &str, error: Option<String>| {
+            Some(InvalidOption { option, message: error?, accepted: accepted.into() })
+        };
+        let keep = invalid("keep", "`50%`", kept(options).err());
+        let file_system = invalid(FILESYSTEM, "`ext4`, `xfs`", file_system(options).err());
+        keep.into_iter().chain(file_system).chain(wipe::validate(options)).collect()
     }
 
     fn label(&self, nodes: &str, options: &Options) -> Option<String> {
         let verb = wipe::verb(POWER_CUT.name, options);
-        options.value("keep").is_none().then(|| format!("{verb} {nodes}"))
+        options
+            .value("keep")
+            .or(options.value(FILESYSTEM))
+            .is_none()
+            .then(|| format!("{verb} {nodes}"))
     }
 
     async fn begin(&self, context: FaultContext) -> io::Result<Box<dyn Ongoing>> {
@@ -117,7 +128,9 @@ fn label(volume: &SharedDisk) -> Name {
 }
 
 fn survivors(context: &FaultContext) -> io::Result<Survivors> {
-    Ok(Survivors { share: kept(&context.options).map_err(io::Error::other)?, seed: context.seed })
+    let share = kept(&context.options).map_err(io::Error::other)?;
+    let file_system = file_system(&context.options).map_err(io::Error::other)?;
+    Ok(Survivors { share, seed: context.seed, file_system })
 }
 
 #[async_trait]
@@ -156,7 +169,7 @@ impl Ongoing for PoweredOff {
         let unverified =
             volumes.spared.or(is_unused.then_some(Unverified::NoDiskWrite)).or(untraced);
         let dropped = Dropped::of(&damage).map(|it| it.with_sync_callers(sync_callers));
-        Ok((evidence(&lost).into(), Effect { unverified, dropped, trigger: None }))
+        Ok((evidence(&lost).into(), Effect { unverified, dropped, ..Effect::default() }))
     }
 }
 
@@ -164,6 +177,15 @@ impl Ongoing for PoweredOff {
 fn kept(options: &Options) -> Result<f64, String> {
     let Some(text) = options.text("keep") else { return Ok(0.0) };
     share(&text).ok_or_else(|| format!("`{text}` is not a percentage from 0% to 100%"))
+}
+
+fn file_system(options: &Options) -> Result<Option<FileSystem>, String> {
+    let Some(text) = options.text(FILESYSTEM) else { return Ok(None) };
+    match text.to_lowercase().as_str() {
+        "ext4" => Ok(Some(FileSystem::Ext4)),
+        "xfs" => Ok(Some(FileSystem::Xfs)),
+        _ => Err(format!("the simulated disk has no model of `{text}`")),
+    }
 }
 
 /// `all processes were killed; unsynced data lost: 17 sectors in 3 files`.

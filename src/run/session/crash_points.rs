@@ -92,7 +92,10 @@ impl Session {
                 *sums.entry((file, call)).or_default() += count;
             }
         }
-        Ok(sums.into_iter().map(|((file, call), count)| CrashPoint { file, call, count }).collect())
+        Ok(sums
+            .into_iter()
+            .map(|((file, call), count)| CrashPoint::new(file, call, count))
+            .collect())
     }
 
     /// Stores them, if the nodes have simulated disks.
@@ -100,7 +103,14 @@ impl Session {
         if self.handles.nodes.iter().all(|node| node.disk().is_none()) {
             return Ok(());
         }
-        let points = self.take_crash_points().await?;
+        let mut points = self.take_crash_points().await?;
+        let disks = self.handles.nodes.iter().filter_map(|node| node.disk());
+        let unsynced = try_join_all(disks.map(|disk| disk.never_synced())).await;
+        let unsynced = unsynced.map_err(|error| HarnessFault::Sandbox(error.to_string()))?;
+        for point in &mut points {
+            let call = (point.call, point.file.clone());
+            point.never_synced = unsynced.iter().any(|it| it.contains(&call));
+        }
         self.folder.write_crash_points(&points).map_err(HarnessFault::unwritten)
     }
 }

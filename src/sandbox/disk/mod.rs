@@ -22,7 +22,7 @@ use splitbrain_checkers::history::Name;
 #[cfg(doc)]
 use splitbrain_injectors::disk::Disk;
 use splitbrain_injectors::disk::{
-    Breakpoint, CallCounts, Damage, Flip, Lost, Survivors, Trouble, Truncation,
+    Breakpoint, CallCounts, CallSet, Damage, FailedCall, Flip, Lost, Survivors, Trouble, Truncation,
 };
 use tokio::process::{Child, Command};
 use tokio::runtime::Handle;
@@ -221,7 +221,7 @@ impl NodeDisk {
             *hits += self.ask::<u64>(DiskRequest::End(*trouble)).await?;
         }
         if imposed.is_off {
-            let damage = self.ask(DiskRequest::PowerOn(Survivors { share: 0.0, seed: 0 })).await?;
+            let damage = self.ask(DiskRequest::PowerOn(Survivors::default())).await?;
             imposed.damage.get_or_insert(damage);
         }
         self.ask::<()>(DiskRequest::IgnoreCalls(true)).await?;
@@ -260,6 +260,16 @@ impl NodeDisk {
     /// See [`Disk::take_call_counts`].
     pub async fn take_call_counts(&self) -> io::Result<CallCounts> {
         self.ask(DiskRequest::TakeCallCounts).await
+    }
+
+    /// See [`Disk::take_failed_calls`].
+    pub async fn take_failed_calls(&self) -> io::Result<Vec<FailedCall>> {
+        self.ask(DiskRequest::TakeFailedCalls).await
+    }
+
+    /// See [`Disk::never_synced`].
+    pub async fn never_synced(&self) -> io::Result<CallSet> {
+        self.ask(DiskRequest::NeverSynced).await
     }
 
     /// See [`Disk::arm`]. Also returns a future that resolves to the matching path at the hit.

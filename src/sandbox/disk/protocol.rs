@@ -27,6 +27,8 @@ pub enum DiskRequest {
     Flip { pattern: String, bits: u32, seed: u64 },
     Truncate { pattern: String, bytes: Option<u64>, seed: u64 },
     TakeCallCounts,
+    TakeFailedCalls,
+    NeverSynced,
     IgnoreCalls(bool),
 }
 

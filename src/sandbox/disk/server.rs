@@ -98,6 +98,8 @@ fn execute(disk: &Disk, request: DiskRequest) -> io::Result<Value> {
             return Ok(serde_json::to_value(disk.discard_writes_of(&writers, survivors)?)?);
         }
         DiskRequest::TakeCallCounts => return Ok(serde_json::to_value(disk.take_call_counts())?),
+        DiskRequest::TakeFailedCalls => return Ok(serde_json::to_value(disk.take_failed_calls())?),
+        DiskRequest::NeverSynced => return Ok(serde_json::to_value(disk.never_synced())?),
         DiskRequest::IgnoreCalls(is_ignoring) => disk.ignore_calls(is_ignoring),
     }
     Ok(Value::Null)

@@ -1,4 +1,4 @@
-//! Sequences of file system calls and what a power cut leaves of them, on the simulated disk and on ext4.
+//! Sequences of file system calls and what a power cut leaves of them, on the simulated disk, ext4 and XFS.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, Permissions};
@@ -13,17 +13,18 @@ use nix::libc;
 use rand::seq::IndexedRandom;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
-use splitbrain_injectors::disk::Disk;
+use splitbrain_injectors::disk::{Disk, FileSystem, Survivors};
 
-use crate::{NOTHING, with_disk};
+use crate::with_disk;
 
-/// The calls, and the files that differ from those of [`prepare`] after the power cut. `3o 5n 2z` is
-/// three old bytes, five new ones and two zeros.
+/// The calls, and the files that differ from those of [`prepare`] after a power cut on ext4. `3o 5n 2z`
+/// is three old bytes, five new ones and two zeros.
 const PATTERNS: &[(&str, &str)] = &[
     // Which syncs of another file commit a rename.
     ("rename a b; write log 0 512; fdatasync log", "log=512n 7680o"),
     ("rename a b; write log 0 512; fsync log", "a gone, b=3o, log=512n 7680o"),
     ("rename a b; fsync log", ""),
+    ("rename a b; syncparent", "a gone, b=3o"),
     ("unlink a; fsync log", ""),
     ("rename a b; fsync b", "a gone, b=3o"),
     ("rename a b; fdatasync b", ""),
@@ -80,6 +81,30 @@ const PATTERNS: &[(&str, &str)] = &[
     ("write reserved 0 10; rename reserved a; syncdir", "a=8192z, reserved gone"),
 ];
 
+/// Those of the calls that leave something else on XFS.
+const ON_XFS: &[(&str, &str)] = &[
+    ("rename a b; syncparent", ""),
+    ("rename a b; fdatasync b", "a gone, b=3o"),
+    ("rename a b; chmod log; fdatasync log", "a gone, b=3o"),
+    ("link log twin; fdatasync log", "twin=8192o"),
+    ("write log 0 10; syncdir; rename a b; fsync log", "a gone, b=3o, log=10n 8182o"),
+    ("write short 100 10; syncdir; rename a b; fdatasync short", "a gone, b=3o, short=100o 10n"),
+    ("truncate log 100; syncdir", ""),
+    ("truncate log 20000; syncdir", ""),
+    ("truncate log 0; truncate log 5000; syncdir", ""),
+    ("allocate log 0 20000; syncdir", ""),
+    ("punch log 0 4096; syncdir", ""),
+    ("zero log 4096 8192; syncdir", ""),
+    ("write short 100 10; syncdir", ""),
+    ("write log 8192 5000; truncate log 10000; syncdir", ""),
+    ("truncate log 4096; write log 4096 100; syncdir", ""),
+    ("truncate log 100; write log 100 100; syncdir", ""),
+    ("truncate log 0; write log 0 100; syncdir", ""),
+    ("truncate log 0; write log 0 100; close log; syncdir", ""),
+    ("create new; write new 0 10; rename new a; syncdir", "a="),
+    ("create new; write new 0 10; rename new a; write a 0 20; syncdir", "a="),
+];
+
 /// Longer than a timer tick: ext4 journals a write's timestamp only if it differs from the last one.
 const TICK: Duration = Duration::from_millis(12);
 
@@ -104,6 +129,7 @@ fn perform(directory: &Path, calls: &str, pause: Duration) -> Vec<File> {
         let number = |word: usize| words[word].parse::<u32>().unwrap();
         match words[0] {
             "syncdir" => File::open(directory).unwrap().sync_all().unwrap(),
+            "syncparent" => File::open(directory.join("..")).unwrap().sync_all().unwrap(),
             "chmod" => fs::set_permissions(path(1), Permissions::from_mode(0o600)).unwrap(),
             "link" => fs::hard_link(path(1), path(2)).unwrap(),
             "rename" | "unlink" => {
@@ -171,7 +197,7 @@ fn difference(before: &BTreeMap<String, String>, after: &BTreeMap<String, String
     parts.join(", ")
 }
 
-fn on_the_model(disk: &Disk, root: &Path, calls: &str) -> String {
+fn on_the_model(disk: &Disk, root: &Path, calls: &str, survivors: Survivors) -> String {
     let directory = root.join("files");
     prepare(&directory);
     disk.sync();
@@ -179,32 +205,43 @@ fn on_the_model(disk: &Disk, root: &Path, calls: &str) -> String {
     let open = perform(&directory, calls, Duration::ZERO);
     disk.power_off();
     drop(open);
-    disk.power_on(NOTHING).unwrap();
+    disk.power_on(survivors).unwrap();
     let after = contents(&directory);
     fs::remove_dir_all(&directory).unwrap();
     difference(&before, &after)
 }
 
-/// A loop-mounted ext4 image.
-struct Ext4 {
-    image: PathBuf,
-    root: PathBuf,
+fn nothing_on(system: FileSystem) -> Survivors {
+    Survivors { file_system: Some(system), ..Survivors::default() }
 }
 
-impl Ext4 {
-    fn create(directory: &Path) -> Ext4 {
-        let ext4 = Ext4 { image: directory.join("image"), root: directory.join("ext4") };
-        File::create(&ext4.image).unwrap().set_len(64 << 20).unwrap();
-        fs::create_dir(&ext4.root).unwrap();
-        // An image this small would get blocks of 1 KiB.
-        let options = ["-q", "-b", "4096", "-E", "lazy_itable_init=0"];
-        run(Command::new("/sbin/mkfs.ext4").args(options).arg(&ext4.image));
-        ext4
+/// A loop-mounted image of a real file system.
+struct Image {
+    image: PathBuf,
+    root: PathBuf,
+    options: &'static str,
+}
+
+impl Image {
+    fn create(directory: &Path, system: FileSystem) -> Image {
+        let (mkfs, options) = match system {
+            // An image this small would get blocks of 1 KiB. The model has no periodic commit.
+            FileSystem::Ext4 => {
+                ("/sbin/mkfs.ext4 -q -b 4096 -E lazy_itable_init=0", "loop,noatime,commit=600")
+            }
+            FileSystem::Xfs => ("/sbin/mkfs.xfs -q", "loop,noatime"),
+        };
+        let root = directory.join(system.to_string());
+        let image = root.with_extension("image");
+        // XFS requires 300 MiB.
+        File::create(&image).unwrap().set_len(320 << 20).unwrap();
+        fs::create_dir(&root).unwrap();
+        run(Command::new("env").args(mkfs.split(' ')).arg(&image));
+        Image { image, root, options }
     }
 
-    /// Runs `body` while the image is mounted, without the periodic commit that the model lacks.
     fn mounted<T>(&self, body: impl FnOnce() -> T) -> T {
-        let options = ["-o", "loop,noatime,commit=600"];
+        let options = ["-o", self.options];
         run(Command::new("mount").args(options).arg(&self.image).arg(&self.root));
         let result = body();
         run(Command::new("umount").arg(&self.root));
@@ -212,7 +249,7 @@ impl Ext4 {
     }
 
     fn after(&self, calls: &str) -> String {
-        /// `EXT4_IOC_SHUTDOWN` with `EXT4_GOING_FLAGS_NOLOGFLUSH`: writes neither data nor the journal.
+        /// `FS_IOC_SHUTDOWN` with the flag `NOLOGFLUSH` writes neither data nor the journal, on both file systems.
         const SHUTDOWN: (u32, u32) = (0x8004_587d, 2);
         let directory = self.root.join("files");
         let before = self.mounted(|| {
@@ -261,7 +298,7 @@ fn random_calls(random: &mut ChaCha8Rng) -> String {
             }
             7..9 => (format!("fsync {name}"), length),
             9..12 => (format!("fdatasync {name}"), length),
-            12 => ("syncdir".into(), length),
+            12 => ((*["syncdir", "syncparent"].choose(random).unwrap()).into(), length),
             13.. if name != other => {
                 lengths.remove(name);
                 lengths.insert(other, length);
@@ -278,10 +315,14 @@ fn random_calls(random: &mut ChaCha8Rng) -> String {
 }
 
 #[test]
-fn the_model_keeps_what_ext4_keeps() {
-    with_disk("ext4::the_model_keeps_what_ext4_keeps", |disk, root| {
-        for (calls, expected) in PATTERNS {
-            assert_eq!(on_the_model(disk, root, calls), *expected, "{calls}");
+fn the_model_keeps_what_each_file_system_keeps() {
+    with_disk("file_systems::the_model_keeps_what_each_file_system_keeps", |disk, root| {
+        for (calls, on_ext4) in PATTERNS {
+            let on_xfs = ON_XFS.iter().find(|it| it.0 == *calls).map_or(on_ext4, |it| &it.1);
+            for (system, expected) in [(FileSystem::Ext4, on_ext4), (FileSystem::Xfs, on_xfs)] {
+                let found = on_the_model(disk, root, calls, nothing_on(system));
+                assert_eq!(found, *expected, "{calls} on {system}");
+            }
         }
     });
 }
@@ -289,27 +330,36 @@ fn the_model_keeps_what_ext4_keeps() {
 /// Requires root and a loop device.
 #[test]
 #[ignore = "long: make test-all"]
-fn a_real_ext4_agrees_with_the_model() {
-    const INSIDE: &str = "SPLITBRAIN_TEST_EXT4";
+fn ext4_and_xfs_agree_with_the_model() {
+    const INSIDE: &str = "SPLITBRAIN_TEST_IMAGES";
     let Some(directory) = std::env::var_os(INSIDE).map(PathBuf::from) else {
         let directory = tempfile::tempdir().unwrap();
         let mut inside =
             Command::new(if nix::unistd::geteuid().is_root() { "env" } else { "sudo" });
         inside.arg("env").arg(format!("{INSIDE}={}", directory.path().display()));
         inside.args(["unshare", "--mount"]).arg(std::env::current_exe().unwrap());
-        let test = "ext4::a_real_ext4_agrees_with_the_model";
+        let test = "file_systems::ext4_and_xfs_agree_with_the_model";
         return run(inside.args(["--exact", test, "--ignored", "--nocapture"]));
     };
     let (root, behind) = (directory.join("model"), directory.join("behind"));
     [&root, &behind].into_iter().for_each(|directory| fs::create_dir(directory).unwrap());
-    let (ext4, disk) = (Ext4::create(&directory), Disk::mount(&root, &behind).unwrap());
-    let mut random = ChaCha8Rng::seed_from_u64(1);
-    let fixed = PATTERNS.iter().map(|(calls, _)| calls.to_string());
+    let disk = Disk::mount(&root, &behind).unwrap();
     let mut differences = Vec::new();
-    for calls in fixed.chain((0..150).map(|_| random_calls(&mut random))) {
-        let (real, model) = (ext4.after(&calls), on_the_model(&disk, &root, &calls));
-        if real != model {
-            differences.push(format!("{calls}\n  ext4:  {real}\n  model: {model}"));
+    for system in [FileSystem::Ext4, FileSystem::Xfs] {
+        let (image, mut random) = (Image::create(&directory, system), ChaCha8Rng::seed_from_u64(1));
+        let fixed = PATTERNS.iter().map(|(calls, _)| calls.to_string());
+        for calls in fixed.chain((0..150).map(|_| random_calls(&mut random))) {
+            let real = image.after(&calls);
+            let model = on_the_model(&disk, &root, &calls, nothing_on(system));
+            // A writeback that a call has started leaves more than the least.
+            let is_allowed = |seed| {
+                let survivors = Survivors { share: 0.5, seed, ..nothing_on(system) };
+                on_the_model(&disk, &root, &calls, survivors) == real
+            };
+            let is_fixed = PATTERNS.iter().any(|it| it.0 == calls);
+            if real != model && (is_fixed || !(0..300).any(is_allowed)) {
+                differences.push(format!("{calls}\n  {system}: {real}\n  model: {model}"));
+            }
         }
     }
     assert!(differences.is_empty(), "{}", differences.join("\n"));
