@@ -52,6 +52,8 @@ pub struct RunData {
     pub phases: Vec<PhaseSpan>,
     pub cluster: ClusterHistory,
     pub triggers: Vec<TriggerNote>,
+    /// The optional triggers that never fired.
+    pub silent_triggers: usize,
     /// What the probers saw, in time order. A link is unknown before its first event.
     pub links: Vec<LinkEvent>,
     /// The checks that ran, including those that had nothing to report.
@@ -82,6 +84,7 @@ pub struct RunData {
     /// Sentences on the faults that were not shown to have taken effect, and prevent a pass.
     pub unverified: Vec<String>,
     pub causes: crate::unknown::Causes,
+    pub crash_points: Vec<splitbrain_store::CrashPoint>,
     pub outside_files: splitbrain_sandbox::outside::OutsideRecord,
     /// The names of the options that the servers may have ignored.
     pub unconfirmed_options: Vec<String>,

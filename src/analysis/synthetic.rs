@@ -134,6 +134,7 @@ pub fn in_context<T>(
     let recorded = Recorded {
         memory_shortage: None,
         process_facts: Vec::new(),
+        crash_points: Vec::new(),
         outside_files: Default::default(),
         unconfirmed_options: Vec::new(),
         adjusted_options: Vec::new(),
@@ -318,6 +319,7 @@ impl Invented {
         phases.push(span("partition", 16, self.seconds - 4));
         phases.push(span("settle", self.seconds - 4, self.seconds));
         decided(RunData {
+            crash_points: Vec::new(),
             outside_files: Default::default(),
             unconfirmed_options: Vec::new(),
             adjusted_options: Vec::new(),
@@ -328,6 +330,7 @@ impl Invented {
             durability: Default::default(),
             measurements: Default::default(),
             triggers: Vec::new(),
+            silent_triggers: 0,
             purpose: Purpose::Test,
             outcome: Default::default(),
             promises: Some(promises(self.stale)),

@@ -133,7 +133,7 @@ mod tests {
             let (pattern, node) = ("*".into(), node.map(Name::from));
             let event =
                 TriggerEvent::File { pattern, call: Call::Write, at: At::After, nth: 1, node };
-            fault.timing.when = Some(Trigger { event, plus: Duration::ZERO });
+            fault.timing.when = Some(Trigger::new(event, Duration::ZERO));
             fault.drawn = cluster.iter().rev().cloned().collect();
             let roles = Roles { primary: Some("n2".into()), ..Roles::default() };
             assert_eq!(

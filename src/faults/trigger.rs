@@ -24,6 +24,15 @@ pub struct Trigger {
     /// How long after the event the fault starts or ends.
     #[serde(default, with = "duration", skip_serializing_if = "Duration::is_zero")]
     pub plus: Duration,
+    /// Whether a run may pass although this `when` never fired.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub optional: bool,
+}
+
+impl Trigger {
+    pub fn new(event: TriggerEvent, plus: Duration) -> Trigger {
+        Trigger { event, plus, optional: false }
+    }
 }
 
 /// What a trigger waits for.

@@ -195,3 +195,73 @@ fn logs_pid_files_and_unsynced_bootstrap_files_do_not_prevent_a_pass() {
     let listed = ["store.log", "store.pid", "config"].map(|name| files.contains(name));
     assert_eq!(listed, [true, true, false], "{files}");
 }
+
+/// A store with one file, which it replaces at each write. Its second argument says what it syncs.
+const RENAMING_STORE: &str = r#"
+import http.server, json, os, sys
+address, syncs = sys.argv[1:]
+data = json.load(open("state")) if os.path.exists("state") else {}
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def respond(self, status, body=""):
+        self.send_response(status)
+        self.send_header("Content-Length", len(body))
+        self.end_headers()
+        self.wfile.write(body.encode())
+
+    def do_GET(self):
+        self.respond(200, data[self.path]) if self.path in data else self.respond(404)
+
+    def do_PUT(self):
+        data[self.path] = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        with open("state.tmp", "w") as file:
+            print(json.dumps(data), file=file, flush=True)
+            if syncs == "both":
+                os.fsync(file.fileno())
+        os.rename("state.tmp", "state")
+        directory = os.open(".", os.O_RDONLY)
+        os.fsync(directory)
+        os.close(directory)
+        self.respond(200)
+
+http.server.HTTPServer.request_queue_size = 128
+http.server.HTTPServer((address, 8000), Handler).serve_forever()
+"#;
+
+const RENAMING_TARGET: &str = r#"
+driver: http
+nodes: 1
+settings: { syncs: [both, directory] }
+start: exec python3 {target-dir}/store.py {ip} {syncs}
+http:
+  port: 8000
+  read: { method: GET, url: "/{key}", missing: 404 }
+  write: { method: PUT, url: "/{key}", body: "{value}" }
+"#;
+
+#[test]
+fn a_rename_before_a_sync_fails_unless_the_file_system_is_ext4() {
+    for (syncs, option, exit) in
+        [("directory", "", 1), ("directory", ", filesystem: ext4", 0), ("both", "", 0)]
+    {
+        let scene = Scene::new();
+        scene.file("store.py", RENAMING_STORE);
+        let target = scene.file("store.yaml", RENAMING_TARGET);
+        // The fixed store need not make the call of an optional trigger.
+        let unreached =
+            "{ kill: n1, when: { file: none, call: unlink, optional: true }, for: 100ms }";
+        let workload = format!(
+            "{{ type: register, operations: {{ read: 1, write: 1 }}, clients: 2, rate: 20/s, check: [durable],
+              phases: [healthy: 1s, {unreached}, {{ power-cut: {{ node: n1{option} }}, for: 100ms }}, healthy: 1s] }}"
+        );
+        let (workload, set) = (scene.file("cut.yaml", &workload), format!("syncs={syncs}"));
+        let mut run = scene.start(&["run", &workload, "--target", &target, "--set", &set]);
+        assert_eq!(run.end(), exit, "{}{}", run.stdout(), run.stderr());
+        let said = Vec::from_iter(run.stdout().split_whitespace()).join(" ");
+        let expected = match exit {
+            0 => &["an optional trigger never fired for 1 fault"][..],
+            _ => &["n1 had renamed state.tmp to state", "(only on XFS)"],
+        };
+        assert!(expected.iter().all(|it| said.contains(it)), "{said}");
+    }
+}

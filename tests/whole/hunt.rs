@@ -298,9 +298,11 @@ fn a_drawn_power_cut_finds_a_missing_sync() {
         format!("--set bug=acknowledge-before-fsync --for 3m --no-shrink --exclude {others}");
     let printed = hunt(&options, results.path(), 1);
     assert!(printed.contains("FAIL") && printed.contains("reproduce  "), "{printed}");
+    let command = printed.lines().find(|line| line.starts_with("reproduce  ")).unwrap();
+    assert!(!command.contains("found.yaml"), "only the run has been seen to fail: {printed}");
     let path = printed.lines().find_map(|line| line.strip_prefix("hunt page  ")).expect(&printed);
     let page = fs::read_to_string(path).unwrap();
-    assert!(page.contains("/report.html") && page.contains("found.yaml --seed"), "{page}");
+    assert!(page.contains("/report.html") && page.contains("found.yaml"), "{page}");
     for noise in ["--fail-fast stopped", "not covered", "hunt hunt"] {
         assert!(!page.contains(noise), "{noise}");
     }

@@ -41,14 +41,14 @@ pub fn notes(triggers: &[TriggerRecord]) -> Vec<TriggerNote> {
     triggers.iter().filter_map(note).collect()
 }
 
-/// The faults of a complete run that were not injected because their `when` never fired. Each has a
-/// sentence, except that many crash points share one.
+/// The faults of a complete run that were not injected because their `when` never fired, unless it is
+/// optional. Each has a sentence, except that many crash points share one.
 pub fn never_fired(recorded: &Recorded) -> Vec<Doubt> {
     let is_complete = recorded.record.ending == Some(Ending::Complete);
     let (mut sentences, mut of_files) = (Vec::new(), Vec::new());
     for (phase, planned) in recorded.plan.workload.phases.iter().enumerate() {
         for (index, fault) in planned.faults().iter().enumerate() {
-            let Some(when) = &fault.timing.when else { continue };
+            let Some(when) = fault.timing.when.as_ref().filter(|it| !it.optional) else { continue };
             if is_complete && !has_fired(recorded, phase, index) {
                 let number = phase + 1;
                 let fault = fault.display_name(&recorded.plan.target.nodes.all_names());
@@ -68,6 +68,11 @@ pub fn never_fired(recorded: &Recorded) -> Vec<Doubt> {
     }
     sentences.extend(of_files.into_iter().map(|it| Cause::SilentFileTrigger.doubt(it)));
     sentences
+}
+
+/// How many optional triggers were armed, and never fired.
+pub fn silent_optional(triggers: &[TriggerRecord]) -> usize {
+    triggers.iter().filter(|it| it.trigger.optional && it.fired.is_none()).count()
 }
 
 /// Whether the `when` of a planned fault fired.

@@ -264,6 +264,7 @@ pub(crate) fn write(
     let mut explained = result.clone();
     for ((_, part), finding) in explained.parts.iter_mut().zip(findings) {
         part.outcome.cause = finding.cause().cloned();
+        part.command.clone_from(&finding.command);
     }
     write_campaign(directory, &explained, &[(PAGE, page)]).map(|()| directory.join(PAGE))
 }
@@ -271,7 +272,10 @@ pub(crate) fn write(
 impl<'a> Finding<'a> {
     pub fn new(asked: &Asked, shown: &'a Shown, file: PathBuf) -> Finding<'a> {
         let run = file.parent().and_then(|directory| smallest_run(directory, shown));
-        Finding { shown, command: asked.again(&file, shown), file, run }
+        // The file is a shortened copy of the run that found it. Only a second failure shows that it fails too.
+        let failed_run = run.as_ref().filter(|_| shown.rate.failed == 1);
+        let replay = failed_run.map(|(data, directory)| data.plan.again(directory));
+        Finding { shown, command: replay.unwrap_or_else(|| asked.again(&file, shown)), file, run }
     }
 
     /// The directory of the run with its smallest case.

@@ -334,13 +334,16 @@ impl Search<'_> {
         let faults = verified_faults(run, exit.map_or(Time::MAX, |exit| exit.time));
         // A drawn fault that had no effect only fails to add to the coverage.
         let tolerates_unverified = self.explorer.is_some() && !faults.is_empty();
-        if let Some(reason) = doubt(summary, tolerates_unverified).filter(|_| !has_failed) {
+        let is_idle = self.explorer.is_some() && run.faults.is_empty() && run.partitions.is_empty();
+        let idle = (is_idle && !run.triggers.is_empty()).then_some("no crash point was reached");
+        if let Some(reason) = doubt(summary, tolerates_unverified).or(idle).filter(|_| !has_failed)
+        {
             self.coverage.add_unknown(reason);
             return Ok(None);
         }
         let reasons = summary.outcome.iter().flat_map(|outcome| &outcome.reasons);
         let unverified = reasons.filter(|it| it.source == Source::Fault).count();
-        // Most armed crash points never occur, and the coverage has a row for them.
+        // The coverage has a row for the crash points that never occurred.
         let unverified = unverified.saturating_sub(analysis::never_fired(run).len());
         self.coverage.add_run(workloads, &faults, points, unverified);
         for workload in workloads {

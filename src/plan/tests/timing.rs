@@ -67,7 +67,7 @@ fn triggers_and_fixed_roles_are_planned() {
     );
     let [kill, partition] = plan.workload.phases[1].faults() else { panic!("two faults") };
     let event = TriggerEvent::Log { pattern: "a: b".into(), node: Some("primary".into()) };
-    assert_eq!(kill.timing.when, Some(Trigger { event, plus: Duration::from_secs(1) }));
+    assert_eq!(kill.timing.when, Some(Trigger::new(event, Duration::from_secs(1))));
     assert_eq!(partition.timing.until.as_ref().unwrap().event, TriggerEvent::NewLeader);
     assert!(kill.timing.fixed_roles && partition.timing.fixed_roles);
 }

@@ -9,8 +9,8 @@ use splitbrain_spec::workload::phase_yaml::EVENTS;
 use splitbrain_support::document::{Entry, Kind};
 
 use crate::yaml::fields::{Field, Fields, Reader, Schema};
-use crate::yaml::shape;
 use crate::yaml::shape::Shape;
+use crate::yaml::{shape, values};
 
 pub const FIELDS: [Field; 4] = [
     ("from", "2s", Shape::Text),
@@ -34,6 +34,7 @@ const LONG_FORM: Schema = Schema {
         ("nth", "3", Shape::Count),
         ("node", "n2", Shape::Text),
         ("plus", "1s", Shape::Text),
+        ("optional", "true", Shape::Boolean),
     ],
 };
 
@@ -64,10 +65,16 @@ fn optional_duration(reader: &Reader, fields: &Fields, name: &str) -> Option<Dur
 fn trigger(reader: &Reader, entry: &Entry) -> Option<Trigger> {
     let word = |entry: &Entry| reader.word(&entry.value, "event", &EVENTS).cloned();
     if !matches!(entry.value.kind, Kind::Map(_)) {
-        return Some(Trigger { event: word(entry)?, plus: Duration::ZERO });
+        return Some(Trigger::new(word(entry)?, Duration::ZERO));
     }
     let fields = reader.fields(&entry.value, &entry.key_bytes, &LONG_FORM)?;
     let plus = optional_duration(reader, &fields, "plus");
+    let optional = fields.get("optional").map_or(Some(false), |field| {
+        if entry.key != "when" {
+            reader.refuse(&field.key_bytes, "only `when` supports `optional`", "remove it");
+        }
+        values::boolean(reader, &fields, "optional")
+    });
     let text = |entry: &Entry| reader.text(&entry.value, &entry.key, fields.example(&entry.key));
     let reject = |bytes: &Range<usize>, message: &str, accepted: &str| {
         reader.refuse(bytes, message, accepted);
@@ -102,7 +109,7 @@ fn trigger(reader: &Reader, entry: &Entry) -> Option<Trigger> {
             }
         }
     };
-    Some(Trigger { event: event?, plus: plus? })
+    Some(Trigger { event: event?, plus: plus?, optional: optional? })
 }
 
 /// `pattern` and `node` are `None` if they are invalid.

@@ -96,7 +96,7 @@ pub fn written_fault(fault: &FaultSpec, spelling: Spelling) -> String {
     )
 }
 
-fn trigger(Trigger { event, plus }: &Trigger) -> String {
+fn trigger(Trigger { event, plus, optional }: &Trigger) -> String {
     let mut fields = Vec::new();
     if let TriggerEvent::Log { pattern, .. } = event {
         fields.push(format!("log: {}", in_yaml(pattern)));
@@ -104,7 +104,7 @@ fn trigger(Trigger { event, plus }: &Trigger) -> String {
         fields.push(format!("file: {}, call: {call}, at: {at}", in_yaml(pattern)));
         fields.extend((*nth != 1).then(|| format!("nth: {nth}")));
     } else if let Some((word, _)) = EVENTS.into_iter().find(|(_, known)| *known == event) {
-        if plus.is_zero() {
+        if plus.is_zero() && !optional {
             return word.into();
         }
         fields.push(format!("event: {word}"));
@@ -113,6 +113,7 @@ fn trigger(Trigger { event, plus }: &Trigger) -> String {
     if !plus.is_zero() {
         fields.push(format!("plus: {}", time(*plus)));
     }
+    fields.extend(optional.then(|| "optional: true".into()));
     format!("{{ {} }}", fields.join(", "))
 }
 

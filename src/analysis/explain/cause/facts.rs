@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use splitbrain_checkers::history::{Name, Operation, Outcome};
-use splitbrain_faults::{FaultRecord, NodeState};
+use splitbrain_faults::{Failed, FaultRecord, NodeState};
 use splitbrain_store::NODES;
 use splitbrain_store::client::Stuck;
 use splitbrain_store::exits::Exit;
@@ -69,6 +69,11 @@ pub(super) enum Fact {
     UnsyncedData {
         file: String,
         bytes: u64,
+    },
+    /// A node lost writes after one of its calls had failed. The power cuts discarded too little to hold them.
+    LostAfterFailedCall {
+        call: Failed,
+        discarded: u64,
     },
     /// The isolated node lost only the writes from before its restart.
     LostInRestart {
@@ -194,7 +199,7 @@ fn of_data(run: &RunData, result: &CheckResult) -> Option<Fact> {
     if is_loss(result) && run.cluster.faults.iter().any(FaultRecord::had_nothing_to_discard) {
         return Some(Fact::WritesOnlyInMemory);
     }
-    if let Some(fact) = unsynced_data(run) {
+    if let Some(fact) = unsynced_data(run).or_else(|| lost_after_failed_call(run)) {
         return Some(fact);
     }
     let has_leader = !run.cluster.claims.is_empty();
@@ -225,6 +230,14 @@ fn unsynced_data(run: &RunData) -> Option<Fact> {
     let discards = run.cluster.faults.iter().filter_map(FaultRecord::largest_discard);
     let (file, bytes) = discards.max_by_key(|it| it.1).filter(|_| is_shown)?;
     Some(Fact::UnsyncedData { file: text::plain(file), bytes })
+}
+
+fn lost_after_failed_call(run: &RunData) -> Option<Fact> {
+    let call = run.cluster.faults.iter().find_map(|it| it.failed_calls().first())?.clone();
+    // With replicas, another node may have lost the writes.
+    let is_alone = run.plan.target.topology().database().len() == 1;
+    let discarded = story::too_few_discarded_bytes(run).filter(|_| is_alone)?;
+    Some(Fact::LostAfterFailedCall { call, discarded })
 }
 
 /// Whether it is a violated invariant of the user's SQL, which no lost commit explains.

@@ -164,6 +164,13 @@ fn fact_clause(fact: &Fact) -> String {
         Fact::UnsyncedData { file, bytes } => {
             format!("a power cut discarded {} unsynced bytes of {file}", text::thousands(*bytes))
         }
+        Fact::LostAfterFailedCall { call, discarded: 0 } => {
+            format!("{call}, and writes were lost although no unsynced data was discarded")
+        }
+        Fact::LostAfterFailedCall { call, discarded } => format!(
+            "{call}, and more writes were lost than fit into the {} unsynced bytes that were discarded",
+            text::thousands(*discarded)
+        ),
         Fact::LostInRestart { node } => {
             format!("{node} lost the writes from before its restart, and kept the later ones")
         }

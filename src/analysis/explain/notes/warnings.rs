@@ -11,6 +11,7 @@ use splitbrain_checkers::response::Response;
 use splitbrain_drivers::errors::is_not_leader;
 use splitbrain_spec::Note;
 use splitbrain_spec::NoteKind::{self, Errors, RejectedWrites, Untested};
+use splitbrain_store::Call;
 use splitbrain_support::text;
 use splitbrain_targets::types::REPLICA_READ;
 use splitbrain_workload::types::shell::UNREADABLE;
@@ -49,6 +50,8 @@ pub(crate) fn all(data: &RunData) -> Vec<Note> {
             serial.map(|it| Untested.about("races", it)),
             used_up.map(|it| Untested.about("writes", it)),
             untested_failover(data).map(|it| Untested.about("failover", it)),
+            silent_triggers(data).map(|it| Untested.about("triggers", it)),
+            never_synced(data).map(|it| Untested.about("syncs", it)),
             unmoved_clients(data).map(|it| Untested.about("routing", it)),
         ]);
     }
@@ -151,6 +154,30 @@ fn unforwarded_requests(data: &RunData) -> Option<String> {
     })
 }
 
+fn silent_triggers(data: &RunData) -> Option<String> {
+    let faults = text::count(data.silent_triggers, "fault", "faults");
+    (data.silent_triggers > 0).then(|| format!("an optional trigger never fired for {faults}."))
+}
+
+/// Such a bug can take a particular instant, or an election, to show.
+fn never_synced(data: &RunData) -> Option<String> {
+    const NAMED: usize = 3;
+    let files = |call: Call| {
+        let points = data.crash_points.iter().filter(|it| it.never_synced && it.call == call);
+        let mut files = Vec::from_iter(points.map(|it| text::plain(&it.file)));
+        let others = files.split_off(files.len().min(NAMED)).len();
+        files.extend((others > 0).then(|| text::count(others, "other file", "other files")));
+        (!files.is_empty()).then(|| text::list(&files))
+    };
+    let writes = files(Call::Write)
+        .map(|it| format!("opened {it} after a power cut without ever having synced it"));
+    let renames =
+        files(Call::Rename).map(|it| format!("never synced the directory after a rename to {it}"));
+    let clauses = Vec::from_iter(writes.into_iter().chain(renames));
+    (!clauses.is_empty())
+        .then(|| format!("the store {}. That did no harm in this run.", clauses.join(", and ")))
+}
+
 /// A CAP verdict has its own clause about a missing failover.
 fn untested_failover(data: &RunData) -> Option<String> {
     let topology = data.plan.target.topology();
@@ -173,10 +200,13 @@ fn untested_failover(data: &RunData) -> Option<String> {
         succession.changes().any(|term| is_across(&term.node, term.from))
             || invoked_in(&data.history, partition).iter().any(is_written)
     });
-    let (_, leader, _) =
+    let (partition, leader, _) =
         isolated.first().filter(|_| !was_replaced && data.outcome.cap.is_none())?;
     let advice = match data.plan.target.traits.failover {
         Some(false) => "The target has no failover",
+        _ if !partition.components.iter().any(|side| data.cluster.has_majority(side)) => {
+            "No side had a majority, so isolate only the leader to test a failover"
+        }
         _ => "Use a longer partition to test a failover",
     };
     Some(format!("no other leader was observed while {leader} was isolated. {advice}."))

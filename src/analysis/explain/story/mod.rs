@@ -31,6 +31,7 @@ use facts::Fact;
 pub use occurrences::{Occurrence, SymptomKind, occurrences};
 use patterns::Evidence;
 pub use patterns::Pattern;
+pub(crate) use patterns::too_few_discarded_bytes;
 use record::Record;
 use serde::Serialize;
 use splitbrain_checkers::history::{Name, Operation, Time};
@@ -143,6 +144,13 @@ pub fn of_run(run: &RunData) -> Story {
         Some(subject) => shard::record_of(record, subject),
         None => record,
     };
+    // Without a pattern, nothing ties the faults to a violation, and the steps of a later one would only suggest it.
+    let subject = subject.map(|it| {
+        let is_unexplained =
+            Evidence::of(&record, &it).patterns().iter().all(|it| *it == Pattern::NoFaultNeeded);
+        let is_late = record.disturbed.is_some_and(|fault| fault < it.time);
+        (is_unexplained && is_late).then(|| Subject::before_faults(&record)).flatten().unwrap_or(it)
+    });
     let (events, patterns, captions, operation) = match &subject {
         Some(subject) => {
             let evidence = Evidence::of(&record, subject);
@@ -179,10 +187,18 @@ fn captions(record: &Record<'_>, subject: &Subject<'_>, evidence: &Evidence<'_>)
         return vec![Caption { name: "an isolated node served old data".into(), rule: Some(rule) }];
     }
     let is_command = subject.result.is_some_and(|it| it.role() == Role::Command);
+    let first = record.run.safety_violations().first().copied();
+    let is_first =
+        first.is_none_or(|it| it.check == subject.finding.check) || subject.result.is_none();
     let caption = |pattern: Pattern| match pattern {
         Pattern::NoFaultNeeded if is_command => {
             Caption { name: "the command failed before any fault".into(), rule: None }
         }
+        // The first violation may need a fault, although this one does not.
+        Pattern::NoFaultNeeded if !is_first => Caption {
+            name: format!("{} was violated before any fault", subject.finding.check),
+            rule: None,
+        },
         _ => Caption { name: pattern.name().into(), rule: Some(pattern.rule()) },
     };
     let anomaly = anomaly(subject.witness).map(|name| Caption { name, rule: None });

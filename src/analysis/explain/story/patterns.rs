@@ -18,6 +18,7 @@ use crate::cluster::faults::Fault;
 use crate::explain::violations::{Proof, Violation};
 use crate::input::describe::{end, is_read, is_transaction, is_write};
 use crate::judge::checks::{CheckResult, Role};
+use crate::run_data::RunData;
 
 /// In bytes, with its key and its framing.
 const SMALLEST_WRITE: usize = 4;
@@ -370,17 +371,17 @@ fn power_cut<'r>(record: &Record<'r>, write: &Operation, missed: Time) -> Option
     let was_missing = stale_reads(record).any(|(read, it)| {
         it.index == write.index && is_at(read, holder) && end(read) < fault.commanded
     });
-    let has_discarded = fault.record()?.discarded_data_of(holder) && may_hold_loss(record);
+    let has_discarded =
+        fault.record()?.discarded_data_of(holder) && too_few_discarded_bytes(record.run).is_none();
     (seen < fault.began && !was_missing && has_discarded).then_some(fault)
 }
 
-/// Whether the power cuts discarded enough to hold all lost writes. Otherwise, the store has lost synced data.
-fn may_hold_loss(record: &Record<'_>) -> bool {
-    let run = record.run;
+/// The bytes that the power cuts discarded, if those cannot hold all lost writes.
+pub(crate) fn too_few_discarded_bytes(run: &RunData) -> Option<u64> {
     let size = run.plan.workload.data.value_size.unwrap_or(SMALLEST_WRITE);
     let discarded: Option<u64> =
         run.cluster.faults.iter().map(|it| it.most_discarded_bytes()).sum();
-    discarded.is_none_or(|bytes| bytes >= (run.durability.lost * size) as u64)
+    discarded.filter(|bytes| *bytes < (run.durability.lost * size) as u64)
 }
 
 /// Beside another violation, a divergence counts if it is on the key of a stale read, or if the nodes' last

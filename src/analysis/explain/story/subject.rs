@@ -3,11 +3,12 @@
 use splitbrain_checkers::finding::{Finding, Witness};
 use splitbrain_checkers::history::{Name, Operation, Time};
 
+use super::patterns::violated_before_faults;
 use super::record::Record;
 use super::trail::Trail;
 use super::values::writer;
 use crate::explain::violations::{Proof, Violation, ViolationKind};
-use crate::input::describe::{end, is_read, observer};
+use crate::input::describe::{end, is_read, is_transaction, observer};
 use crate::judge::checks::{Anomaly, CheckResult, Role};
 
 pub(super) struct Subject<'a> {
@@ -51,6 +52,22 @@ impl<'a> Subject<'a> {
         Subject::new(record, finding, symptom(record, result, witness))
     }
 
+    /// The first counterexample of a check that fails the run, if it was complete before any fault.
+    /// Transactions are left out, because the report numbers those of the finding's own counterexample.
+    pub fn before_faults(record: &Record<'a>) -> Option<Subject<'a>> {
+        let run = record.run;
+        run.diagnosis.violations.iter().find_map(|violation| {
+            let Proof::Witness { check, witness, .. } = &violation.proof else { return None };
+            if witness.operations.iter().any(is_transaction) {
+                return None;
+            }
+            let finding = run.safety_violations().into_iter().find(|it| it.check == *check)?;
+            let result = run.result_named(check).filter(|_| run.outcome.excuse(check).is_none())?;
+            violated_before_faults(record, check).filter(|it| *it == violation.time)?;
+            Subject::with_witness(record, finding, witness, symptom(record, Some(result), witness))
+        })
+    }
+
     /// The first operation of the finding's counterexample is the lost write.
     pub fn of_loss(record: &Record<'a>, finding: &'a Finding) -> Option<Subject<'a>> {
         let write = finding.validity.witness()?.operations.first()?;
@@ -62,8 +79,17 @@ impl<'a> Subject<'a> {
         finding: &'a Finding,
         symptom: Symptom<'a>,
     ) -> Option<Subject<'a>> {
+        Subject::with_witness(record, finding, finding.validity.witness()?, symptom)
+    }
+
+    fn with_witness(
+        record: &Record<'a>,
+        finding: &'a Finding,
+        witness: &'a Witness,
+        symptom: Symptom<'a>,
+    ) -> Option<Subject<'a>> {
         let run = record.run;
-        let (witness, result) = (finding.validity.witness()?, run.result_named(&finding.check));
+        let result = run.result_named(&finding.check);
         let trail = Trail::of(record, witness, symptom);
         let is_its = |it: &&Violation| matches!(&it.proof, Proof::Process { check } if *check == finding.check);
         let time = match symptom {

@@ -34,6 +34,15 @@ impl<'r> Suspects<'r> {
             Some(observer) => Route::of(record, subject, observer).suspects(),
             None => of_failure(record, subject),
         };
+        // A call that failed can leave a file damaged, which only a later restart shows.
+        let has_failed_call = |fault: &&Fault<'r>| {
+            let mut calls = fault.record().into_iter().flat_map(|it| it.failed_calls());
+            fault.commanded <= subject.time && calls.any(|it| suspects.nodes.contains(&it.node))
+        };
+        let damaging = record.faults.iter().rfind(has_failed_call).copied();
+        if let Some(fault) = damaging.filter(|it| !suspects.faults.contains(it)) {
+            suspects.faults.insert(suspects.faults.len().min(1), fault);
+        }
         if let Some(proven) = proven {
             suspects.faults.retain(|it| *it != proven && it.commanded <= proven.ended);
             suspects.faults.insert(0, proven);

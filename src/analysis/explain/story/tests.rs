@@ -244,6 +244,20 @@ fn a_violation_before_any_fault_has_its_operation_and_is_told_apart() {
 }
 
 #[test]
+fn a_violation_without_a_pattern_gives_way_to_a_counterexample_from_before_the_faults() {
+    let early = "1 add@y 1 20..21; 1 read@y -> 0 30..31";
+    let scene = || Scene::of(&format!("{early}; 2 add 1 110..111; 2 read -> 0 300..301"));
+    let scene = || scene().fault("kill", &["n2"], 100..200);
+    let mut run = scene().violates("durable", &[2, 3]).0;
+    run.findings.extend(scene().violates("linearizable", &[0, 1]).0.findings);
+    run.findings.sort_by_key(|it| it.check != "durable");
+    run.diagnosis.violations = violations::of_run(&run);
+    let story = Scene(run).story();
+    assert_eq!(story.check.as_deref(), Some("linearizable"));
+    assert!(story.steps.iter().all(|it| !it.event.text.contains("kill")), "{story:#?}");
+}
+
+#[test]
 fn a_lagging_replica_is_behind_another_and_catches_up() {
     let reads = ["3 read -> 2 140..141", "3 read -> 2 160..161", "1 read -> 2 300..301"];
     let scene =

@@ -135,7 +135,7 @@ mod tests {
             let nodes = nodes.iter().map(|node| Name::from(*node)).collect();
             let mut fault = FaultSpec::on_nodes("kill", Choice::Nodes(nodes));
             let event = TriggerEvent::Log { pattern: "x".into(), node: Some(logs.into()) };
-            fault.timing.when = Some(splitbrain_faults::Trigger { event, plus: Duration::ZERO });
+            fault.timing.when = Some(splitbrain_faults::Trigger::new(event, Duration::ZERO));
             fault
         };
         let rename = |fault| renamed(&fault, &names, &cluster);

@@ -462,7 +462,7 @@ mod tests {
         let plain = FaultSpec::on_nodes("pause", Choice::One);
         let (mut waiting, mut short) = (plain.clone(), plain.clone());
         let event = TriggerEvent::OthersEnd;
-        waiting.timing.until = Some(splitbrain_faults::Trigger { event, plus: Duration::ZERO });
+        waiting.timing.until = Some(splitbrain_faults::Trigger::new(event, Duration::ZERO));
         short.timing.lasts = SHORTEST;
         let mut phase = PhaseSpec::of_faults([waiting.clone(), short.clone(), short], SHORTEST * 8);
         without_some(&mut phase, 2..3);

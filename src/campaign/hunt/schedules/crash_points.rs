@@ -85,6 +85,7 @@ impl Cause {
 #[derive(Debug, Default)]
 struct Visits {
     is_frequent: bool,
+    is_never_synced: bool,
     /// The stress settings of the runs that have seen it.
     seen_with: BTreeSet<Vec<String>>,
     crashes: u32,
@@ -120,10 +121,11 @@ impl CrashPoints {
     }
 
     pub fn observe(&mut self, seen: &[CrashPoint], triggers: &[TriggerRecord], stress: &[String]) {
-        for CrashPoint { file, call, count } in seen {
+        for CrashPoint { file, call, count, never_synced } in seen {
             for at in [At::Before, At::After] {
                 let visits = self.points.entry((file.clone(), *call, at)).or_default();
                 visits.is_frequent |= *count >= FREQUENT;
+                visits.is_never_synced |= never_synced;
                 visits.seen_with.insert(stress.to_vec());
             }
         }
@@ -135,6 +137,7 @@ impl CrashPoints {
     }
 
     /// The points to arm next: those without a crash that this cause may lead to, and then the least used.
+    /// Among equals, a call that no sync follows comes first.
     fn take(&mut self, cause: Cause, stress: &[String], random: &mut impl Rng) -> Vec<Point> {
         let points =
             self.points.iter_mut().filter(|(_, it)| cause.reaches(it) && it.occurs_with(stress));
@@ -152,7 +155,9 @@ impl CrashPoints {
             _ => open.clamp(AT_ONCE, UNVISITED_AT_ONCE),
         };
         points.shuffle(random);
-        points.sort_by_key(|(_, it)| (!it.is_open(cause), 2 * it.crashes + it.attempts(cause)));
+        points.sort_by_key(|(_, it)| {
+            (!it.is_open(cause), 2 * it.crashes + it.attempts(cause), !it.is_never_synced)
+        });
         let arm = |(point, visits): (&Point, &mut Visits)| {
             *visits.armed.entry(cause).or_default() += 1;
             point.clone()
@@ -188,8 +193,10 @@ impl Episodes<'_> {
                 Cause::Recovery | Cause::CatchUp => (node.as_str(), 1, ARMING),
                 Cause::Restart | Cause::Operation => (node.as_str(), 1, Duration::ZERO),
             };
-            let when =
-                format!("{{ file: {}, call: {call}, at: {at}, nth: {nth} }}", in_yaml(&file));
+            let when = format!(
+                "{{ file: {}, call: {call}, at: {at}, nth: {nth}, optional: true }}",
+                in_yaml(&file)
+            );
             faults
                 .push(fault_during(&format!("{crash}: {nodes}, when: {when}"), from..from + DOWN)?);
         }
@@ -250,13 +257,13 @@ mod tests {
 
     fn crash_at((pattern, call, at): Point) -> TriggerRecord {
         let event = TriggerEvent::File { pattern, call, at, nth: 1, node: None };
-        let trigger = Trigger { event, plus: Duration::ZERO };
+        let trigger = Trigger::new(event, Duration::ZERO);
         let fired = Some(Firing { time: Time(1), node: "n1".into(), file: None });
         TriggerRecord { phase: 0, fault: 0, edge: Edge::When, trigger, armed: Time(0), fired }
     }
 
     fn seen(files: u32) -> CrashPoints {
-        let point = |n| CrashPoint { file: format!("file-{n}"), call: Call::Rename, count: 2 };
+        let point = |n| CrashPoint::new(format!("file-{n}"), Call::Rename, 2);
         let mut points = CrashPoints::default();
         points.observe(&Vec::from_iter((0..files).map(point)), &[], &[]);
         points
@@ -280,8 +287,7 @@ mod tests {
         let (mut points, random) = (seen(30), &mut Random::seed_from_u64(0));
         let rare = points.take(Cause::Recovery, &[], random);
         assert_eq!(points.turns_to_visit(&rare), TURNS);
-        let point =
-            |n| CrashPoint { file: format!("{n}.wal"), call: Call::Rename, count: FREQUENT };
+        let point = |n| CrashPoint::new(format!("{n}.wal"), Call::Rename, FREQUENT);
         points.observe(&Vec::from_iter((0..9).map(point)), &[], &[]);
         let all = points.take(Cause::Recovery, &[], random);
         assert_eq!(points.turns_to_visit(&all), 6);
@@ -305,11 +311,7 @@ mod tests {
     fn a_point_is_armed_only_with_the_settings_under_which_it_was_seen() {
         let (mut points, random) = (seen(1), &mut Random::seed_from_u64(0));
         let stress = ["snapshots=10".to_string()];
-        points.observe(
-            &[CrashPoint { file: "snapshot".into(), call: Call::Rename, count: 2 }],
-            &[],
-            &stress,
-        );
+        points.observe(&[CrashPoint::new("snapshot", Call::Rename, 2)], &[], &stress);
         assert_eq!(points.take(Cause::Recovery, &[], random).len(), 2);
         assert_eq!(points.take(Cause::Recovery, &stress, random).len(), 4);
         let armed = [(); 5].map(|()| points.take(Cause::CatchUp, &stress, random).len());

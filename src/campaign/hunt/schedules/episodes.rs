@@ -188,8 +188,7 @@ impl Episodes<'_> {
                     plus = plus.max(locks.hold / 2);
                 }
                 if scene.hit_leader() && workload.clients > 0 {
-                    fault.timing.until =
-                        Some(Trigger { event: TriggerEvent::WriteElsewhere, plus });
+                    fault.timing.until = Some(Trigger::new(TriggerEvent::WriteElsewhere, plus));
                     return Some((fault, from + scale.limit() + plus));
                 }
                 scale.failovers(1.0, 1.3, random) + plus
@@ -330,7 +329,7 @@ impl Episodes<'_> {
             let mut phase = self.alone(Effect::Isolation, scene)?;
             let events = [TriggerEvent::NewLeader, TriggerEvent::WriteElsewhere];
             let event = events.choose(self.random)?.clone();
-            let trigger = Trigger { event, plus: millis(0, 100, self.random) };
+            let trigger = Trigger::new(event, millis(0, 100, self.random));
             phase.change_faults(|it| {
                 it.timing.until = it.timing.until.take().map(|_| trigger.clone())
             });
@@ -422,7 +421,7 @@ impl Episodes<'_> {
 
 /// The fault, until `plus` after the others of its phase have ended. `None` if it has no duration.
 fn background(mut fault: FaultSpec, plus: Duration) -> Option<FaultSpec> {
-    fault.timing.until = Some(Trigger { event: TriggerEvent::OthersEnd, plus });
+    fault.timing.until = Some(Trigger::new(TriggerEvent::OthersEnd, plus));
     (!fault.is_brief()).then_some(fault)
 }
 

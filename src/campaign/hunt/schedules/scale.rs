@@ -128,7 +128,7 @@ mod tests {
             node: "n2".into(),
             file: None,
         };
-        let trigger = Trigger { event: TriggerEvent::WriteElsewhere, plus: Duration::ZERO };
+        let trigger = Trigger::new(TriggerEvent::WriteElsewhere, Duration::ZERO);
         let (armed, fired) = (Time(0), millis.map(firing));
         TriggerRecord { phase: 0, fault: 0, edge: Edge::Until, trigger, armed, fired }
     }

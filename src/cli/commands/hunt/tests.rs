@@ -35,7 +35,7 @@ fn settings(set: &str) -> Vec<String> {
 
 /// A frequent and a rare one.
 fn points() -> Vec<CrashPoint> {
-    let point = |file: &str, call, count| CrashPoint { file: file.into(), call, count };
+    let point = CrashPoint::new;
     vec![point("*.wal", Call::Fsync, 900), point("snap/*", Call::Rename, 2)]
 }
 

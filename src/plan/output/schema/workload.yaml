@@ -197,6 +197,7 @@ when until:
   nth: "Which matching call fires a `file` trigger, counted per node. Default: 1."
   node: The node or role whose log or files are watched.
   plus: Delay after the event.
+  optional: "With `true`, a run may pass although this `when` never fires. A hunt sets it for its crash points."
 
 partition:
   isolate: "Cuts nodes off from all others: one (a random node), leader, follower, clients, a region or names."
@@ -254,8 +255,11 @@ restart:
 
 power-cut:
   keep: >-
-    Percentage of the unsynced sectors that survives, which tears writes. Default: 0%. Sectors have 512 bytes. The same
-    share of the journal survives, oldest first.
+    Percentage of the unsynced data that survives on average, which tears writes. Default: 0%. The same share of the
+    journal survives on average, oldest first.
+  filesystem: >-
+    `ext4` or `xfs` restricts the power cut to the states of that file system. By default it follows XFS if that loses
+    more than ext4 can.
 
 stutter:
   still: Duration of each pause.
