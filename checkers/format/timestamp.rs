@@ -125,7 +125,7 @@ impl Timestamp {
         Timestamp::parse(value).map_err(|NotATime| {
             let advice = match text_of(value).is_some_and(is_like_date) {
                 true => "Convert the dates to ISO 8601, with the year first",
-                false => "If the times sort as text, pass --order text",
+                false => "Correct it, or pass --order text if all times are such texts",
             };
             format!(
                 "`{field}` is `{value}`; expected nanoseconds, seconds with a fraction, or a date \

@@ -494,7 +494,10 @@ fn take_stack(log: &Path) -> Option<String> {
 
 fn last_lines(log: &Path) -> Vec<String> {
     let text = crate::bounded::log_tail(log);
-    let lines = Vec::from_iter(text.lines().map(String::from));
+    // Node's own frames would push its error out of sight.
+    let is_internal =
+        |line: &str| line.trim_start().starts_with("at ") && line.contains("node:internal/");
+    let lines = Vec::from_iter(text.lines().filter(|it| !is_internal(it)).map(String::from));
     lines[lines.len().saturating_sub(TAIL_LINES)..].to_vec()
 }
 

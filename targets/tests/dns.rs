@@ -1,37 +1,12 @@
 //! The dns driver against BIND: a primary and two secondaries.
-//!
-//! named listens only on addresses that an interface has. So the test runs itself once more in a
-//! network namespace of its own, where it may give them to the loopback interface.
-
-use std::process::Command;
 
 use crate::support::*;
 use splitbrain_checkers::history::Value;
 use splitbrain_targets::driver::Reply;
 
-const INSIDE: &str = "SPLITBRAIN_TEST_INSIDE";
-
 #[test]
 fn a_register() {
-    if std::env::var_os(INSIDE).is_none() {
-        let test = std::env::current_exe().unwrap();
-        let mut inside = Command::new("unshare");
-        inside.args(["--user", "--map-root-user", "--net"]).arg(test);
-        let status =
-            inside.args(["--exact", "dns::a_register", "--nocapture"]).env(INSIDE, "1").status();
-        assert!(status.expect("unshare of util-linux").success());
-        return;
-    }
-    ip("link set lo up");
-    for number in 1..=3 {
-        ip(&format!("address add {}/8 dev lo", address(number)));
-    }
-    tokio::runtime::Runtime::new().unwrap().block_on(check());
-}
-
-fn ip(arguments: &str) {
-    let status = Command::new("ip").args(arguments.split(' ')).status();
-    assert!(status.expect("ip of iproute2").success(), "ip {arguments}");
+    in_namespace(check());
 }
 
 async fn check() {

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use splitbrain_targets::driver::{Client, Reply};
 
-use crate::support::{read, start, within};
+use crate::support::{in_namespace, read, start, within};
 
 /// Long enough for an exponential backoff to exceed [`MOST_DELAY`].
 const OUTAGE: Duration = Duration::from_secs(14);
@@ -21,16 +21,20 @@ async fn is_served(client: &mut dyn Client) -> bool {
 async fn assert_reconnects(target: &str) {
     let mut running = start(target, &[]).await;
     while !is_served(&mut *running.client(0).await).await {}
-    (0..running.cluster.nodes.len()).for_each(|it| running.stop(it));
+    running.stop_all();
     let stopped = Instant::now();
     while stopped.elapsed() < OUTAGE {
         is_served(&mut *running.client(0).await).await;
     }
     running.restart();
     let first_success = async |is_fresh: bool| loop {
-        let mut client =
-            if is_fresh { running.fresh_client().await } else { running.client(0).await };
-        if is_served(&mut *client).await {
+        let client = match is_fresh {
+            true => running.fresh_client().await,
+            false => Some(running.client(0).await),
+        };
+        if let Some(mut client) = client
+            && is_served(&mut *client).await
+        {
             break Instant::now();
         }
         assert!(stopped.elapsed() < LONGEST_RESTART, "{target} did not serve again");
@@ -38,6 +42,12 @@ async fn assert_reconnects(target: &str) {
     let (fresh, old) = tokio::join!(first_success(true), first_success(false));
     let delay = old.saturating_duration_since(fresh);
     assert!(delay <= MOST_DELAY, "{target} served {delay:?} after the server's return");
+}
+
+#[test]
+#[ignore = "long: make test-all"]
+fn dns() {
+    in_namespace(assert_reconnects("dns"));
 }
 
 macro_rules! reconnect {
@@ -55,8 +65,12 @@ reconnect! {
     http: "etcd",
     kafka: "kafka",
     memcached: "memcached",
+    mongodb: "ferretdb",
     mysql: "mariadb",
     nats: "nats",
+    olric: "olric",
+    postgres: "postgres",
     redis: "redis",
+    redis_sentinel: "redis-sentinel",
     zookeeper: "zookeeper",
 }

@@ -141,6 +141,8 @@ fn a_known_failure_passes_only_if_exactly_that_check_fails() {
     }
     assert!(printed.contains("Exits with 7: known failure of command"), "{printed}");
     assert!(text(&scene.results().join("suite/index.html")).contains("Exits with 7"));
+    let page = text(&scene.results().join("a-reference/latest/report.html"));
+    assert!(page.contains("so this failure does not fail a suite"));
     let report = junit(&scene);
     assert_eq!((report.failures, report.errors), (0, 0));
     assert!(run(&scene, "report results/a-reference/latest", 1).contains("Exits with 7"));

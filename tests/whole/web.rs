@@ -56,6 +56,7 @@ fn post(tab: &mut Tab, action: Value) -> Value {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn an_ordinary_user_shows_a_stale_read_as_in_the_manual() {
     let scene = Scene::new();
     let user = Ordinary::in_scene(&scene);
@@ -106,6 +107,7 @@ fn an_ordinary_user_shows_a_stale_read_as_in_the_manual() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_consistent_store_is_never_flagged_and_the_page_runs_no_command() {
     let scene = Scene::new();
     let mut up = scene.start(&["up", "--web", "--native", "--set", "mode=primary-sync"]);
@@ -125,6 +127,16 @@ fn a_consistent_store_is_never_flagged_and_the_page_runs_no_command() {
         tab.wait_for("[data-node=n2] .role", "up");
         operate_until(tab, "read", "n2", &format!("x → {value} ok"));
     }
+
+    // A second Enter must not inject a fault, and Escape returns to the node.
+    tab.click("[data-node=n2] .disc", "");
+    assert_eq!(tab.evaluate("document.activeElement.id"), "menu");
+    tab.press("Escape", 27);
+    assert_eq!(tab.evaluate("document.activeElement.closest('[data-node]').dataset.node"), "n2");
+    tab.evaluate("document.getElementById('value').value = 'abc'");
+    tab.click("[data-write=n1]", "");
+    tab.wait_for("#error", "invalid value `abc`. Use a positive integer");
+    assert_eq!(tab.evaluate("document.getElementById('value').value"), "abc");
 
     let markup = "<b id=injected>x</b>";
     tab.evaluate(&format!("document.getElementById('key').value = {markup:?}"));

@@ -111,6 +111,9 @@ fn accepted(path: &Path, kind: &str, built_in: &[&str]) -> String {
     if path.is_symlink() && !path.exists() {
         return "repair or remove this symbolic link, whose file is missing".into();
     }
+    if path.is_file() {
+        return "make it readable for this user".into();
+    }
     let with_slashes = PathBuf::from(path.to_string_lossy().replace('\\', "/"));
     if with_slashes != path && with_slashes.exists() {
         return "use `/` instead of `\\` in paths".into();
@@ -122,7 +125,8 @@ fn accepted(path: &Path, kind: &str, built_in: &[&str]) -> String {
     }
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     // An image's tag follows a colon, but a target's version an `@`.
-    if let Some((target, version)) = name.split_once(':').filter(|it| built_in.contains(&it.0)) {
+    if let Some((target, tag)) = name.split_once(':').filter(|it| built_in.contains(&it.0)) {
+        let version = tag.split('-').next().unwrap_or(tag);
         return format!("did you mean `{target}@{version}`?");
     }
     let name = name.split('@').next().unwrap_or_default();
@@ -171,6 +175,14 @@ mod tests {
             let given = accepted(&root.path().join(path), "workload", &["text"]);
             assert!(given.contains(hint) && !given.contains(".yaml"), "{given}");
         }
+    }
+
+    #[test]
+    fn a_tag_leads_to_its_version_and_an_unreadable_file_not_to_itself() {
+        let given = accepted(Path::new("postgres:16-alpine"), "target", &["postgres"]);
+        assert_eq!(given, "did you mean `postgres@16`?");
+        let file = tempfile::Builder::new().suffix(".yaml").tempfile().unwrap();
+        assert!(accepted(file.path(), "workload", &[]).contains("readable"));
     }
 
     #[test]

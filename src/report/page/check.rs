@@ -16,8 +16,8 @@ use crate::page::html::HtmlError;
 use crate::page::recording::Recording;
 use crate::result::TestResult;
 
-/// A history that begins later than this has wall-clock times.
-const LATEST_START: Time = Time(24 * 3600 * 1_000_000_000);
+/// The timeline begins at zero unless the history begins after so many times its own length.
+const MOST_LEAD: u64 = 10;
 
 /// A history file and its result.
 pub struct Checked<'a> {
@@ -47,7 +47,9 @@ pub fn page(checked: Checked<'_>) -> Result<String, HtmlError> {
     let Checked { path, headline, mut notes, mut history, clock, mut finding, model } = checked;
     let starts = history.operations.iter().map(|it| it.invoke);
     let start = starts.chain(history.nemesis.iter().map(|it| it.time)).min();
-    if let Some(start) = start.filter(|start| *start > LATEST_START) {
+    // Wall-clock times would leave most of the timeline empty.
+    let is_late = |start: &Time| start.0 / MOST_LEAD > history.end.0.saturating_sub(start.0);
+    if let Some(start) = start.filter(is_late) {
         shift(&mut history, &mut finding, start, clock);
         notes.push(format!("0 s on this page is {start} in the file"));
     }

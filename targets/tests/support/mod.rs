@@ -3,12 +3,15 @@
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
+use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::{Duration, Instant};
 
+use nix::sys::signal::{Signal, killpg};
+use nix::unistd::Pid;
 use serde_json::Value as Json;
 use splitbrain_checkers::history::{Function, Value};
 use splitbrain_targets::driver::{Client, Cluster, Driver, Node, Reply, Request};
@@ -73,6 +76,26 @@ fn nodes(count: usize) -> Vec<Node> {
 pub fn address(number: u8) -> Ipv4Addr {
     let [_, _, high, low] = std::process::id().to_be_bytes();
     Ipv4Addr::new(127, 1 + high % 250, low, number)
+}
+
+/// Runs the current test again in a network namespace whose loopback interface has the addresses of its first
+/// cluster. BIND listens only on addresses that an interface has.
+pub fn in_namespace(test: impl Future<Output = ()>) {
+    const INSIDE: &str = "SPLITBRAIN_TEST_INSIDE";
+    if std::env::var_os(INSIDE).is_none() {
+        let thread = std::thread::current();
+        let mut inside = Command::new("unshare");
+        inside.args(["--user", "--map-root-user", "--net"]).arg(std::env::current_exe().unwrap());
+        inside.args(["--exact", thread.name().unwrap(), "--include-ignored", "--nocapture"]);
+        assert!(inside.env(INSIDE, "1").status().expect("unshare of util-linux").success());
+        return;
+    }
+    let addresses = (1..=3).map(|number| format!("address add {}/8 dev lo", address(number)));
+    for arguments in ["link set lo up".to_string()].into_iter().chain(addresses) {
+        let status = Command::new("ip").args(arguments.split(' ')).status();
+        assert!(status.expect("ip of iproute2").success(), "ip {arguments}");
+    }
+    tokio::runtime::Runtime::new().unwrap().block_on(test);
 }
 
 fn refuse_missing_programs(recipe: &Json) {
@@ -149,7 +172,9 @@ impl Running {
         let data = Path::new(&values["data"]).to_path_buf();
         std::fs::create_dir_all(&data).unwrap();
         let user = shell("id -un", &data).unwrap();
-        for (name, content) in recipe["files"].as_object().into_iter().flatten() {
+        // A server may have rewritten its files before a restart.
+        let files = recipe["files"].as_object().into_iter().flatten();
+        for (name, content) in files.filter(|(name, _)| !data.join(name).exists()) {
             let path = data.join(name);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             // JMX listens on localhost, which these nodes share. Only admin operations use it.
@@ -173,6 +198,7 @@ impl Running {
             .args(["--pdeathsig", "KILL", "sh", "-c", &start])
             .envs(tools::environment(&data))
             .current_dir(&data)
+            .process_group(0)
             .stdin(Stdio::null())
             .stdout(log.try_clone().unwrap())
             .stderr(log)
@@ -249,6 +275,14 @@ impl Running {
         server.wait().expect("it is our child");
     }
 
+    /// Kills every process of every node.
+    pub fn stop_all(&mut self) {
+        for server in &mut self.servers {
+            killpg(Pid::from_raw(server.id() as i32), Signal::SIGKILL).expect("the server runs");
+            server.wait().expect("it is our child");
+        }
+    }
+
     /// Starts all servers again, after each has been stopped.
     pub fn restart(&mut self) {
         self.servers.clear();
@@ -257,10 +291,10 @@ impl Running {
         }
     }
 
-    /// A client of the first node that shares no connection with the others.
-    pub async fn fresh_client(&self) -> Box<dyn Client> {
+    /// A client of the first node that shares no connection with the others, unless the driver needs a server for it.
+    pub async fn fresh_client(&self) -> Option<Box<dyn Client>> {
         let driver = driver(&self.recipe, &self.cluster.settings);
-        driver.connect(&self.cluster, &self.cluster.nodes[0]).await.unwrap()
+        driver.connect(&self.cluster, &self.cluster.nodes[0]).await.ok()
     }
 
     /// The position of the node that leads, as soon as one does.

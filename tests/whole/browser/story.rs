@@ -18,9 +18,9 @@ pub fn step_through(report: &str) {
     the_first_screen_shows_the_violation(&mut tab);
     a_step_moves_the_picture_and_the_timeline(&mut tab);
     links_open_folded_sections(&mut tab, &address);
-    tab.resize(400, 800);
+    tab.resize(360, 800);
     eventually("a page as narrow as its window", || {
-        tab.evaluate("document.documentElement.scrollWidth <= 400") == true
+        tab.evaluate("document.documentElement.scrollWidth <= 360") == true
     });
     assert!(tab.errors.is_empty(), "{:?}", tab.errors);
 }

@@ -46,6 +46,7 @@ pub(crate) enum Template {
     /// A Python client library, which your own functions call
     Python,
     /// A JavaScript client library, which your own functions call
+    #[value(alias = "typescript")]
     Javascript,
     /// A Go client library, which your own methods call
     Go,

@@ -21,6 +21,8 @@ const CONNECT_WAIT = 10_000;
 // Processes that start together may collide in `connect`, for example over a table.
 const [CONNECT_ATTEMPTS, CONNECT_PAUSE] = [5, 300];
 const LOADER_ADVICE = 'To load TypeScript with tsx, install it and add `env: { NODE_OPTIONS: --import tsx }` to the workload';
+const PATH_ADVICE = 'Node requires the whole name of a file, with its extension';
+const PACKAGE_ADVICE = 'Install that package, or replace an alias with a relative path';
 const NO_CONNECT = '. The file exports no `connect`, so the first argument is the server';
 
 const config = JSON.parse(process.env.SPLITBRAIN_CODE);
@@ -42,6 +44,7 @@ async function load(file) {
       const name = missing.startsWith('/') ? missing.slice(missing.lastIndexOf('/')) : missing;
       const index = lines.findIndex(line => /\b(import|from)\b/.test(line) && line.includes(name));
       console.error(`${importer}:${index + 1}\n${lines[index] ?? ''}\n${error.message}`);
+      if (!/\.[cm]?tsx?$/.test(file)) console.error(missing.startsWith('/') ? PATH_ADVICE : PACKAGE_ADVICE);
       process.exit(1);
     }
     // Only an uncaught syntax error is printed with its line, which Node's own frames would push out of sight.
