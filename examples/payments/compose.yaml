@@ -1,4 +1,4 @@
-# A shop that charges its customers through a ledger service. docs/compose.md has the guide.
+# A shop that charges its customers through a ledger service. docs/existing-cluster.md has the guide.
 x-python: &python
   image: python:3-alpine
   init: true

@@ -1,4 +1,4 @@
-"""A key-value store with one bug, for docs/tutorial.md.
+"""A key-value store with one bug, for docs/start.md.
 
 Usage: store.py OWN_IP ALL_IPS...
 

@@ -1,6 +1,6 @@
 """Builds the manual into DIRECTORY/book with mdBook, and checks the links of the result.
 
-The chapters are README.md, the list items of the index's two pages, and every page that these lead to.
+The chapters are README.md, the list items of the index, and every page that these lead to.
 """
 
 import argparse
@@ -19,7 +19,6 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 README = ROOT / "README.md"
 INDEX = ROOT / "docs/README.md"
-REFERENCE_INDEX = ROOT / "docs/reference/README.md"
 # Code is matched first, so that nothing in it counts as a link.
 CODE_OR_LINK = re.compile(r"(`+).*?\1|\]\((?P<path>[^)#:\s]+)(?=[)#])", re.DOTALL)
 
@@ -67,17 +66,16 @@ class Sources:
     def summary(self) -> str:
         lines = ["[Introduction](README.md)", "[All pages](docs/README.md)"]
         rest = set(self.titles) - {README, INDEX}
-        for index in INDEX, REFERENCE_INDEX:
-            heading: list[str] = []
-            for line in index.read_text("utf-8").splitlines():
-                if line.startswith("## "):
-                    heading = [f"\n{line[1:]}\n"]
-                elif item := re.match(r"- \[(.+?)\]\((.+?)\)", line):
-                    page = (index.parent / item[2]).resolve()
-                    if page in rest:
-                        rest.remove(page)
-                        lines += [*heading, f"- [{item[1]}]({page.relative_to(ROOT)})"]
-                        heading = []
+        heading: list[str] = []
+        for line in INDEX.read_text("utf-8").splitlines():
+            if line.startswith("## "):
+                heading = [f"\n{line[1:]}\n"]
+            elif item := re.match(r"- \[(.+?)\]\((.+?)\)", line):
+                page = (INDEX.parent / item[2]).resolve()
+                if page in rest:
+                    rest.remove(page)
+                    lines += [*heading, f"- [{item[1]}]({page.relative_to(ROOT)})"]
+                    heading = []
         lines.append("\n# Appendix\n")
         targets = {page for page in rest if page.parent.parent == ROOT / "targets"}
         for title, pages in ("Built-in targets", targets), ("Other pages", rest - targets):

@@ -2,7 +2,7 @@
 
 use splitbrain_spec::RunSpec;
 
-/// A correct system can return a mismatch for the current value through these. docs/reference/models.md has the
+/// A correct system can return a mismatch for the current value through these. docs/reference/histories.md has the
 /// reason for each.
 const UNRELIABLE: [&str; 3] = ["maelstrom", "mongodb", "nats"];
 

@@ -67,7 +67,7 @@ impl TableNames {
                     return Ok(TableNames::Taken(format!(
                         "the driver cannot use `{table}`: {why}. Nothing was written.\nhelp: if it \
                          is another application's, set another name or database in the driver's \
-                         section (docs/clusters.md#tables)"
+                         section (docs/reference/targets.md#tables)"
                     )));
                 }
                 Err(why) if names == TableNames::Own => return Err(why),
@@ -88,7 +88,7 @@ impl TableNames {
             TableNames::Taken(format!(
                 "the driver cannot inspect `{table}`: {why}. Nothing was written.\nhelp: check \
                  the connection, and that the login may read the table's schema \
-                 (docs/clusters.md#tables)"
+                 (docs/reference/targets.md#tables)"
             ))
         })
     }

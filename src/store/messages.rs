@@ -1,5 +1,5 @@
 //! The messages of a Maelstrom program: `messages.json` has the counts, and `messages.jsonl` the trace.
-//! docs/maelstrom.md#network defines their fields.
+//! docs/your-store.md#network defines their fields.
 
 use std::io;
 

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 # Untested. These are the nodes of the README's example. For other nodes, write a target file with
-# `driver: cockroachdb` (docs/attach.md).
+# `driver: cockroachdb` (docs/existing-cluster.md).
 driver: postgres
 about: CockroachDB over the PostgreSQL protocol
 access: local

@@ -1,5 +1,5 @@
 # DynamoDB as a service, through a proxy on this machine that signs the requests. It is untested:
-# see docs/targets.md#untested-targets. Copy the file, and run it by
+# see docs/reference/targets.md#untested-targets. Copy the file, and run it by
 #
 #     splitbrain run single --target service.yaml
 

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../schema.json
-# Runs a program that speaks Maelstrom's protocol as every node. See docs/maelstrom.md.
+# Runs a program that speaks Maelstrom's protocol as every node. See docs/your-store.md.
 driver: maelstrom
 about: your own Maelstrom program, given with `--node PROGRAM`
 replica-reads: false

@@ -1,5 +1,5 @@
 //! Programs that speak the protocol of [Maelstrom](https://github.com/jepsen-io/maelstrom): JSON messages,
-//! one per line, on standard input and output. The manual is `docs/maelstrom.md`.
+//! one per line, on standard input and output. The manual is `docs/your-store.md`.
 //!
 //! Each node runs a *bridge*, which starts the program and routes its messages to other nodes, to clients
 //! and to the *services*. The driver translates operations into the RPCs of one Maelstrom workload and

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 # Untested. These are the nodes that Riak's developer release starts on one machine. For other
-# nodes, write a target file with `driver: riak` (docs/attach.md).
+# nodes, write a target file with `driver: riak` (docs/existing-cluster.md).
 driver: http
 about: Riak KV over its HTTP API, with vector clocks
 access: local

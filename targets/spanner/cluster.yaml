@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 # Untested. Run PGAdapter for your project, instance and database. If it listens on another address,
-# write a target file with `driver: spanner` (docs/attach.md).
+# write a target file with `driver: spanner` (docs/existing-cluster.md).
 driver: postgres
 about: Google Spanner through PGAdapter, over the PostgreSQL protocol
 access: local

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 # Untested. Each node is a host with a server and a coordinator. List yours in a target file with
-# `driver: voldemort` (docs/attach.md).
+# `driver: voldemort` (docs/existing-cluster.md).
 driver: external
 about: Voldemort through the REST API of its coordinators
 access: ssh

@@ -92,7 +92,7 @@ fn the_guide_passes_the_fixed_worker_and_fails_the_buggy_one() {
     let docker = Docker::start();
     let shell = docker.up("shop", "WORKER=fixed");
     let before = footprint(&shell);
-    shell.follow(section("## Test a running project"));
+    shell.follow(section("### Test a running project"));
     assert_eq!(footprint(&shell), before);
     shell.succeed("docker compose --project-name shop up --detach --no-deps worker");
     let workload = "phases: [{ healthy: 2s }, { partition: { between: [[worker], [db]] }, for: 5s }, { healthy: 2s }]";

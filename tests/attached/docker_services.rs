@@ -18,7 +18,7 @@ wait $up || { cat up.log; exit 1; }
 #[test]
 #[ignore = "long: make test-all"]
 fn the_schedule_of_the_manual_fails_only_the_buggy_worker() {
-    let workload = block(section("## Test a running project"), "yaml");
+    let workload = block(section("### Test a running project"), "yaml");
     for (variables, exit, expected) in [("", 1, "orders lost"), ("WORKER=fixed", 0, "PASS")] {
         let docker = Docker::start();
         let shell = docker.up("shop", variables);

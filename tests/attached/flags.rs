@@ -131,7 +131,8 @@ fn text(bytes: &[u8]) -> String {
 
 /// The section of the Compose guide under a heading.
 pub fn section(heading: &str) -> &'static str {
-    manual::section(include_str!("../../docs/compose.md"), heading)
+    let page = include_str!("../../docs/existing-cluster.md");
+    manual::section(manual::section(page, "## Test a Compose project"), heading)
 }
 
 fn partition_is_real(access: Access) {
@@ -218,7 +219,7 @@ fn redis(namespace: &Namespace, port: u16, options: &[&str]) -> Server {
 fn the_manual_works() {
     let (_groups, namespace) = (Groups::new(), Namespace::new());
     let _cluster = etcd_on_ports(&namespace, &[2379, 22379, 32379]);
-    let guide = include_str!("../../docs/attach.md");
+    let guide = include_str!("../../docs/existing-cluster.md");
     Shell::of(&namespace).follow(manual::section(guide, "## Addresses"));
 }
 

@@ -153,7 +153,7 @@ fn a_delay_slows_replication_between_containers() {
 fn the_manual_works_and_a_stopped_node_is_rejected() {
     let podman = Podman::start();
     let shell = podman.shell();
-    shell.follow(section("## Databases in a Compose project"));
+    shell.follow(section("### Databases in a Compose project"));
     // The exporter shares the network of n3, and is now the older of the two.
     shell.succeed(
         "pid() { podman inspect --format '{{.State.Pid}}' kv-etcd-3-1; }

@@ -5,8 +5,6 @@ use std::path::{Path, PathBuf};
 use crate::project::Project;
 
 const INDEX: &str = "docs/README.md";
-/// The second page of the index.
-const REFERENCE_INDEX: &str = "docs/reference/README.md";
 const CONTRIBUTOR_PAGES: [&str; 2] = ["CONTRIBUTING.md", "docs/inside.md"];
 
 /// The file that a link in `page` leads to, relative to the root. The error says what is missing.
@@ -56,11 +54,8 @@ pub fn links_into_rust(project: &Project) -> Vec<String> {
 
 pub fn unlisted_pages(project: &Project) -> Vec<String> {
     let index = Path::new(INDEX);
-    let mut listed = Vec::new();
-    for page in [index, Path::new(REFERENCE_INDEX)] {
-        let links = project.pages.get(page).into_iter().flat_map(|page| &page.links);
-        listed.extend(links.filter_map(|(_, link)| resolve(project, page, link).ok()));
-    }
+    let links = project.pages.get(index).into_iter().flat_map(|page| &page.links);
+    let listed = Vec::from_iter(links.filter_map(|(_, link)| resolve(project, index, link).ok()));
     let pages = project.pages.keys().filter(|path| path.starts_with("docs") && *path != index);
     let unlisted = pages.filter(|path| !listed.contains(path));
     unlisted.map(|path| format!("{INDEX} does not list {}", path.display())).collect()

@@ -10,7 +10,7 @@ use crate::shared::{binary, decided};
 use crate::support::shows;
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
-const MANUAL: &str = include_str!("../../docs/compose.md");
+const MANUAL: &str = include_str!("../../docs/existing-cluster.md");
 
 /// A home directory with the program, the example and the projects of `tests/docker`. Their Compose files
 /// name archives in place of the engine's images.
@@ -60,13 +60,13 @@ impl User {
 #[test]
 #[ignore = "long: make test-all"]
 fn the_guide_finds_the_double_charge_and_passes_the_fix() {
-    follow(section(MANUAL, "## Start a Compose file"), "was charged");
+    follow(section(MANUAL, "### Start a Compose file"), "was charged");
 }
 
 #[test]
 #[ignore = "long: make test-all"]
 fn an_http_workload_finds_the_double_charge_without_test_code() {
-    let guide = section(include_str!("../../docs/your-own-database.md"), "## An HTTP workload");
+    let guide = section(include_str!("../../docs/your-store.md"), "## An HTTP workload");
     assert!(guide.contains(include_str!("../../examples/payments/http.yaml")));
     assert!(guide.contains(include_str!("../../examples/payments/orders.yaml")));
     let (user, (test, _)) = (User::new(), commands(guide)[0]);

@@ -1,4 +1,4 @@
-//! The table "From a lesson on CAP" in docs/tutorial.md, and the suggestions for a lesson's words.
+//! The table "From a lesson on CAP" in docs/start.md, and the suggestions for a lesson's words.
 
 use std::path::Path;
 
@@ -20,7 +20,7 @@ struct Claim {
 }
 
 fn claims() -> Vec<Claim> {
-    let page = text(&Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/tutorial.md"));
+    let page = text(&Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/start.md"));
     let claim = |line: &str| {
         let (command, result) = line.split_once(" | `splitbrain ")?.1.split_once("` | ")?;
         Some(Claim {

@@ -46,7 +46,7 @@ fn the_workload_of_the_readme_plans_without_warnings() {
 
 #[test]
 fn every_step_of_the_workload_guide_plans_without_warnings() {
-    let guide = section(include_str!("../../docs/tutorial.md"), "## Write a workload");
+    let guide = section(include_str!("../../docs/start.md"), "## Write a workload");
     let [first, phases, checks] = blocks(guide, "yaml")[..] else { panic!("expected three steps") };
     let second = first.split_once("phases:").unwrap().0.to_string() + phases;
     assert!(plan_without_warnings(first).contains("linearizable"));

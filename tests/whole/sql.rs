@@ -8,7 +8,7 @@ use crate::scene::{Scene, text};
 use crate::support::{Run, run, shows};
 
 fn manual() -> &'static str {
-    include_str!("../../docs/sql.md")
+    crate::manual::section(include_str!("../../docs/your-application.md"), "## Test your SQL")
 }
 
 /// The workload that the manual shows.

@@ -1,4 +1,4 @@
-//! Runs the commands of "Find a bug and fix it" in docs/tutorial.md in order, as a reader would.
+//! Runs the commands of "Find a bug and fix it" in docs/start.md in order, as a reader would.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,7 +8,7 @@ use crate::scene::Scene;
 use crate::shared;
 use crate::support::shows;
 
-const TUTORIAL: &str = include_str!("../../docs/tutorial.md");
+const TUTORIAL: &str = include_str!("../../docs/start.md");
 
 #[test]
 fn the_tutorial_goes_from_a_violation_to_a_pass() {

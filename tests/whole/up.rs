@@ -26,7 +26,7 @@ fn wait_until_up(up: &mut Started) {
 fn an_ordinary_user_runs_the_commands_of_the_manual() {
     let scene = Scene::new();
     let user = Ordinary::in_scene(&scene);
-    let commands = commands(section(include_str!("../../docs/up.md"), "## In the terminal"));
+    let commands = commands(section(include_str!("../../docs/faults.md"), "### In the terminal"));
     let [(start, _), during @ .., (replay, _)] = &commands[..] else { panic!("{commands:?}") };
     let mut up = scene.start_as(user.shell(&format!("exec {start}")));
     wait_until_up(&mut up);

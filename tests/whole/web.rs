@@ -60,7 +60,7 @@ fn post(tab: &mut Tab, action: Value) -> Value {
 fn an_ordinary_user_shows_a_stale_read_as_in_the_manual() {
     let scene = Scene::new();
     let user = Ordinary::in_scene(&scene);
-    let mut commands = commands(include_str!("../../docs/up.md")).into_iter();
+    let mut commands = commands(include_str!("../../docs/faults.md")).into_iter();
     let (command, _) = commands.find(|(command, _)| command.contains("--web")).unwrap();
     let mut up = scene.start_as(user.shell(&format!("exec {command}")));
     let url = url(&mut up);

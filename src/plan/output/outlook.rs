@@ -176,7 +176,7 @@ pub fn pod_advice(target: &TargetSpec) -> Option<&'static str> {
     let mut processes = target.nodes.all().iter().filter_map(|node| node.site.namespace_process());
     processes.any(netns::is_pod).then_some(
         "these nodes are Kubernetes pods. Without `--kube`, partitions leave the API server reachable, and the \
-         run is aborted if the kubelet restarts a paused container or a pod is replaced (docs/kubernetes.md)",
+         run is aborted if the kubelet restarts a paused container or a pod is replaced (docs/existing-cluster.md)",
     )
 }
 

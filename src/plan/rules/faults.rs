@@ -105,7 +105,7 @@ pub fn check(
             problems.add(
                 subject,
                 message,
-                "check the requirements in docs/kubernetes.md, or use another fault",
+                "check the requirements in docs/existing-cluster.md, or use another fault",
             );
         }
     }

@@ -113,7 +113,7 @@ fn one(reader: &Reader, fields: &Fields) -> Named {
     let target = fields.get("target").and_then(|entry| {
         if matches!(entry.value.kind, Kind::List(_)) {
             let accepted = "for a system of several stores, name a Compose file, or a target file with \
-                            `services` (docs/clusters.md)";
+                            `services` (docs/reference/targets.md)";
             reader.refuse(&entry.value.bytes, "a workload has one target, not a list", accepted);
             return None;
         }

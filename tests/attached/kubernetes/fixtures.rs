@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use super::{GUIDE, Kubernetes};
+use super::{Kubernetes, guide};
 use crate::docker::Docker;
 use crate::support::succeed;
 
@@ -33,7 +33,7 @@ fn the_cluster_has_no_route_out_and_changes_nothing_on_the_host() {
 fn the_documented_command_builds_a_small_agent_image() {
     let base =
         succeed(&mut Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/docker/debian")));
-    let build = GUIDE.lines().find(|line| line.starts_with("splitbrain agent-image")).unwrap();
+    let build = guide().lines().find(|line| line.starts_with("splitbrain agent-image")).unwrap();
     let docker = Docker::start();
     let shell = docker.shell();
     shell.succeed(&format!("docker import '{}' debian:12-slim\n{build}", base.trim()));

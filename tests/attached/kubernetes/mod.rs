@@ -21,7 +21,12 @@ use crate::scene::Run;
 use crate::support::{holds_within, succeed};
 
 const FILES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kubernetes");
-const GUIDE: &str = include_str!("../../../docs/kubernetes.md");
+fn guide() -> &'static str {
+    manual::section(
+        include_str!("../../../docs/existing-cluster.md"),
+        "## Test a database on Kubernetes",
+    )
+}
 /// The flags of every command that asks for confirmation.
 const AS_TESTER: &str = "--namespace test --context tester --yes";
 const ETCD: &str = "--target etcd --kube statefulset/etcd";
@@ -43,7 +48,7 @@ impl Kubernetes {
         shell.succeed(
             "kubectl create namespace test; kubectl config set-context admin --namespace test",
         );
-        shell.succeed(manual::block(manual::section(GUIDE, "## Permissions"), "sh"));
+        shell.succeed(manual::block(manual::section(guide(), "### Permissions"), "sh"));
         Kubernetes { cluster, shell }
     }
 
@@ -126,6 +131,6 @@ fn poll(limit: Duration, mut condition: impl FnMut() -> bool) -> bool {
 
 /// The YAML block of the guide that starts with the comment `# NAME`.
 fn example(name: &str) -> &'static str {
-    let mut blocks = manual::blocks(GUIDE, "yaml").into_iter();
+    let mut blocks = manual::blocks(guide(), "yaml").into_iter();
     blocks.find(|block| block.starts_with(&format!("# {name}\n"))).expect(name)
 }

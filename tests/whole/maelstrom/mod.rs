@@ -11,7 +11,9 @@ use crate::ordinary::Ordinary;
 use crate::scene::Scene;
 use crate::support::{Run, run_as, shows, splitbrain};
 
-const MANUAL: &str = include_str!("../../../docs/maelstrom.md");
+fn manual() -> &'static str {
+    crate::manual::section(include_str!("../../../docs/your-store.md"), "## Maelstrom programs")
+}
 
 /// Writes the node of this kind as an executable file, and returns its path.
 fn install(directory: &Path, name: &str, kind: &str) -> String {
@@ -49,13 +51,13 @@ fn run_manual(commands: &[(&str, Option<&str>)]) {
 
 #[test]
 fn an_ordinary_user_runs_the_first_command_of_the_manual() {
-    run_manual(&commands(MANUAL)[..1]);
+    run_manual(&commands(manual())[..1]);
 }
 
 #[test]
 #[ignore = "long: make test-all"]
 fn an_ordinary_user_runs_the_other_commands_of_the_manual() {
-    run_manual(&commands(MANUAL)[1..]);
+    run_manual(&commands(manual())[1..]);
 }
 
 #[test]
@@ -198,7 +200,7 @@ fn a_limit_on_availability_is_decided_for_ids() {
 
 /// The challenges of the manual, as arguments of `splitbrain run`.
 fn challenges() -> Vec<String> {
-    let lines = MANUAL.replace("\\\n", "").replace('\'', "");
+    let lines = manual().replace("\\\n", "").replace('\'', "");
     lines.lines().filter_map(|line| Some(line.strip_prefix("splitbrain run ")?.into())).collect()
 }
 

@@ -507,7 +507,8 @@ fn a_fault_after_the_write_had_gone_missing_is_left_out() {
 
 #[test]
 fn the_manual_states_every_rule() {
-    let manual = include_str!("../../../../docs/reference/reports.md");
+    let manual = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/automation.md");
+    let manual = std::fs::read_to_string(manual).unwrap();
     for pattern in [
         SplitBrain,
         DeposedLeaderRead,

@@ -165,7 +165,7 @@ pub fn forwarder(node: &NodeSpec, sockets: &[Socket]) -> Option<(String, &'stati
     }
     let (program, _) = holders(node, sockets).into_iter().find(|it| is_forwarder(&it.0))?;
     let advice = match program.starts_with("kube") {
-        true => "Select the pods with `--kube` (docs/kubernetes.md)",
+        true => "Select the pods with `--kube` (docs/existing-cluster.md)",
         false => {
             "Use `--compose PROJECT`, `--kube PODS`, `--attach` with the containers' own addresses, \
              or a target file with `access: docker`, `namespace` or `ssh`"

@@ -98,7 +98,7 @@ pub async fn find_all(
         let found = if target.clients == Clients::Beside {
             Err(CLIENTS_WOULD_STAY.into())
         } else if node.site.namespace_process().is_some_and(netns::is_pod) {
-            Err("it is a Kubernetes pod. Select it with `--kube` (docs/kubernetes.md)".into())
+            Err("it is a Kubernetes pod. Select it with `--kube` (docs/existing-cluster.md)".into())
         } else {
             listener.supervisor(node, target.start_command(node), &sharing).await
         };

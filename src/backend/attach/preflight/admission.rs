@@ -130,7 +130,7 @@ fn granted(namespace: &str, denied: &[permissions::Permission<'_>]) -> Check {
     const NAME: &str = "permissions";
     match permissions::describe(namespace, denied) {
         Some(found) => {
-            Check::not(Status::Fail, NAME, found, "Grant the Role in docs/kubernetes.md")
+            Check::not(Status::Fail, NAME, found, "Grant the Role in docs/existing-cluster.md")
         }
         None => Check::ok(NAME, format!("all are granted in the namespace {namespace}")),
     }

@@ -122,7 +122,7 @@ fn destination(published: &[Published]) -> Result<Option<Destination>, String> {
             Some(own) => Ok(Some(Destination::Containers(own))),
             None => Err(format!(
                 "{}, but there is no common Compose project, and a container has no address of its own. List \
-                 the containers in a target file with `access: docker` (docs/attach.md)",
+                 the containers in a target file with `access: docker` (docs/existing-cluster.md)",
                 describe(published)
             )),
         },

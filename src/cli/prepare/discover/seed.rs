@@ -218,7 +218,7 @@ fn local_hosts(url: &ConnectionUrl) -> Result<Vec<String>, String> {
     let note = format!("not on this host, and not contacted: {}", remote.join(", "));
     if local.is_empty() {
         return Err(format!(
-            "{note}. To test other hosts, use a target file with `access: ssh` (docs/attach.md)"
+            "{note}. To test other hosts, use a target file with `access: ssh` (docs/existing-cluster.md)"
         ));
     } else if !remote.is_empty() {
         inform(note);

@@ -240,16 +240,16 @@ impl Flag<'_> {
             }
             Ok(None) => (
                 format!("the server at {address} is not on this host"),
-                "use a target file with `access: ssh` for other hosts (docs/attach.md)",
+                "use a target file with `access: ssh` for other hosts (docs/existing-cluster.md)",
             ),
             Err(error) => (
                 format!("cannot connect to {address}: {error}"),
                 "check the address and the server. For other hosts, use a target file with \
-                 `access: ssh` (docs/attach.md)",
+                 `access: ssh` (docs/existing-cluster.md)",
             ),
         };
         let advice = format!(
-            "{advice}. For Kubernetes pods and Services, use `--kube` (docs/kubernetes.md)"
+            "{advice}. For Kubernetes pods and Services, use `--kube` (docs/existing-cluster.md)"
         );
         self.line.refuse(&bytes, message, advice);
         None

@@ -26,7 +26,10 @@ impl Flag<'_> {
         let ParsedUrl { mut url, password } = match ConnectionUrl::parse(written, &variable) {
             Ok(parsed) => parsed,
             Err(error) => {
-                return reject(&format!("invalid URL: {error}"), "see docs/urls.md".into());
+                return reject(
+                    &format!("invalid URL: {error}"),
+                    "see docs/reference/existing-clusters.md".into(),
+                );
             }
         };
         if password.is_some() {

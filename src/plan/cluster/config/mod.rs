@@ -1,6 +1,6 @@
 //! The fields `options` and `config`: how a recipe's servers take options, and those that the user gives.
 //!
-//! The reference is `docs/config.md`.
+//! The reference is `docs/reference/targets.md`.
 
 mod apply;
 mod changes;

@@ -13,7 +13,7 @@ use splitbrain_support::names::instead_of;
 use super::Rejection;
 use super::selector::{self, Pods, Selector};
 
-const GRANT: &str = "check the namespace, or grant the permissions in docs/kubernetes.md";
+const GRANT: &str = "check the namespace, or grant the permissions in docs/existing-cluster.md";
 
 pub struct Discovery {
     pub cluster: Cluster,
