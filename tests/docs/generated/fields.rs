@@ -1,5 +1,7 @@
 //! Tables of fields from a JSON schema: one for the top level, and one for each definition with fields.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 
 use super::{header, row};
@@ -15,13 +17,11 @@ pub fn tables(schema: &Value) -> String {
         ("Sandbox", &schema["else"]),
         ("Existing cluster", &schema["then"]),
     ];
-    let mut writer =
-        Writer { schema, section: "", top: Vec::new(), text: String::new(), written: Vec::new() };
+    let mut writer = Writer { schema, section: "", text: String::new(), written: Vec::new() };
     for (title, node) in top.into_iter().chain(entries(&schema["definitions"])) {
         if !fields(node).is_empty() {
             writer.section = title;
             writer.text += &format!("\n## {title}\n\n{}", header(&["field", "meaning"]));
-            writer.top = fields(node);
             writer.rows("", fields(node));
         }
     }
@@ -67,11 +67,9 @@ fn link(section: &str) -> String {
 struct Writer<'a> {
     schema: &'a Value,
     section: &'a str,
-    /// The section's own fields.
-    top: Fields<'a>,
     text: String,
-    /// Each group of nested fields that has rows, and where they are.
-    written: Vec<(Fields<'a>, String)>,
+    /// Each field that has a row, and where that is.
+    written: Vec<((String, &'a Value), String)>,
 }
 
 impl<'a> Writer<'a> {
@@ -85,8 +83,24 @@ impl<'a> Writer<'a> {
         (!fields(&self.schema["definitions"][name]).is_empty()).then_some(name)
     }
 
+    /// A field that has a row already is only named, at the end.
     fn rows(&mut self, prefix: &str, group: Fields<'a>) {
-        for (name, field) in group {
+        let mut repeated: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        let mut new = Vec::new();
+        for field in group {
+            match self.written.iter().find(|(it, _)| *it == field) {
+                Some((_, place)) => {
+                    repeated.entry(place.clone()).or_default().push(format!("`{}`", field.0));
+                }
+                None => new.push(field),
+            }
+        }
+        let place = match prefix.strip_suffix('.') {
+            Some(parent) => format!("`{parent}` under {}", link(self.section)),
+            None => link(self.section),
+        };
+        self.written.extend(new.iter().map(|it| (it.clone(), place.clone())));
+        for (name, field) in new {
             let get = |key: &str| field.get(key).or_else(|| self.referent(field)?.get(key));
             let mut meaning = get("description").and_then(Value::as_str).unwrap_or("").to_string();
             // Nested fields have their own examples.
@@ -102,22 +116,12 @@ impl<'a> Writer<'a> {
                 meaning += &format!(" See {}.", link(section));
             }
             let path = format!("{prefix}{name}");
-            let (repeated, nested): (Fields, Fields) =
-                fields(field).into_iter().partition(|it| self.top.contains(it));
-            if !repeated.is_empty() {
-                let names = Vec::from_iter(repeated.iter().map(|it| format!("`{}`", it.0)));
-                meaning += &format!(" It takes these fields of this table: {}.", names.join(", "));
-            }
-            let earlier = self.written.iter().find(|(it, _)| *it == nested);
-            if let Some((_, place)) = earlier {
-                meaning += &format!(" It has the fields of {place}.");
-            }
             self.text += &row(&[format!("`{path}`").as_str(), (meaning + &example).trim()]);
-            if earlier.is_none() && !nested.is_empty() {
-                self.written
-                    .push((nested.clone(), format!("`{path}` under {}", link(self.section))));
-                self.rows(&format!("{path}."), nested);
-            }
+            self.rows(&format!("{path}."), fields(field));
+        }
+        for (place, names) in repeated {
+            let fields = if prefix.is_empty() { "others".into() } else { format!("`{prefix}*`") };
+            self.text += &row(&[fields, format!("As in {place}: {}.", names.join(", "))]);
         }
     }
 }
@@ -132,9 +136,9 @@ fn nested_fields_are_listed_once_and_definitions_are_linked() {
     }));
     for part in [
         "| `a.x` | X. Example: `1` |",
-        "| `b` | It has the fields of `a`",
+        "| `b.*` | As in `a` under [Top level](#top-level): `x`. |",
         "See [d](#d).",
-        "`NAME.x`",
+        "| `NAME.x` | X.",
     ] {
         assert_eq!(text.matches(part).count(), 1, "{part}\n{text}");
     }

@@ -22,7 +22,7 @@ fn generate(source: &str) -> String {
         ["support"] => reference::support(),
         ["settings"] => reference::settings(),
         ["fields", schema] => fields::tables(&serde_json::from_str(&read(schema)).unwrap()),
-        ["cookbook"] => cookbook::recipes(),
+        ["cookbook"] => cookbook::questions(),
         ["summary", run, outcome, ref flags @ ..] => samples::summary(run, outcome, flags),
         ["report", run, ref paragraphs @ ..] => samples::report(run, paragraphs),
         ["compare", before, after] => samples::compare(before, after),

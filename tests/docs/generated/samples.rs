@@ -8,8 +8,6 @@ use super::fenced;
 use super::program::Program;
 use crate::PROJECT;
 
-pub const ANY_OUTCOME: &str = "";
-
 /// Runs a command on copies of stored runs.
 pub fn output(command: &str, runs: &[&str], flags: &[&str]) -> String {
     with_runs(runs).text(&[&[command], runs, flags].concat())
