@@ -41,6 +41,7 @@ fn an_interrupt_takes_everything_out_at_once() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn preloaded_keys_are_deleted_whatever_the_data_type() {
     let world = Foreign::new(Access::Loopback);
     let workload = "type: set\npreload: { keys: 200, value-size: 1KiB }\nphases: [healthy: 2s]\n";
@@ -103,6 +104,7 @@ fn the_kernel_ends_a_cut_when_the_guard_is_killed_too() {
 
 /// Marks of an earlier run would have a later one cut other links.
 #[test]
+#[ignore = "long: make test-all"]
 fn no_connection_stays_marked() {
     let world = Foreign::new(Access::Loopback);
     let scene = world.scene();

@@ -144,6 +144,7 @@ fn a_missing_voter_prevents_a_pass_and_the_printed_file_has_it() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_process_at_both_sides_prevents_a_pass_unless_it_is_named() {
     let (_groups, namespace) = (Groups::new(), Namespace::new());
     let (_servers, shell) = (local_replication(&namespace, "127.0.0.1"), shell(&namespace));

@@ -161,7 +161,7 @@ fn later_hunts_keep_a_finding_even_if_it_is_their_workload() {
     let printed = said(&collected);
     assert_eq!(collected.status.code(), Some(1), "{printed}");
     assert!(printed.contains("Earlier findings"), "{printed}");
-    let files = printed.split(' ').filter(|word| word.ends_with("/found.yaml"));
+    let files = printed.lines().filter_map(|line| line.trim().strip_prefix("workload   "));
     assert_eq!(files.filter(|file| Path::new(file).is_file()).count(), 2, "{printed}");
 }
 
@@ -302,7 +302,7 @@ fn a_drawn_power_cut_finds_a_missing_sync() {
     assert!(!command.contains("found.yaml"), "only the run has been seen to fail: {printed}");
     let path = printed.lines().find_map(|line| line.strip_prefix("hunt page  ")).expect(&printed);
     let page = fs::read_to_string(path).unwrap();
-    assert!(page.contains("/report.html") && page.contains("found.yaml"), "{page}");
+    assert!(page.contains("/report.html") && page.contains("<code>splitbrain run "), "{page}");
     for noise in ["--fail-fast stopped", "not covered", "hunt hunt"] {
         assert!(!page.contains(noise), "{noise}");
     }

@@ -38,7 +38,8 @@ pub struct Finding<'a> {
     shown: &'a Shown,
     /// The workload of the smallest case.
     file: PathBuf,
-    command: String,
+    /// It has been seen to fail, unless the run has been removed.
+    pub command: String,
     /// The run that failed with it, and its directory; `None` if it has been removed.
     pub(super) run: Option<(RunData, PathBuf)>,
 }
@@ -272,10 +273,16 @@ pub(crate) fn write(
 impl<'a> Finding<'a> {
     pub fn new(asked: &Asked, shown: &'a Shown, file: PathBuf) -> Finding<'a> {
         let run = file.parent().and_then(|directory| smallest_run(directory, shown));
-        // The file is a shortened copy of the run that found it. Only a second failure shows that it fails too.
-        let failed_run = run.as_ref().filter(|_| shown.rate.failed == 1);
-        let replay = failed_run.map(|(data, directory)| data.plan.again(directory));
-        Finding { shown, command: replay.unwrap_or_else(|| asked.again(&file, shown)), file, run }
+        let mut finding = Finding { shown, command: asked.again(&file, shown), file, run };
+        if let Some((data, directory)) = finding.run.as_ref().filter(|_| finding.replays_run()) {
+            finding.command = data.plan.again(directory);
+        }
+        finding
+    }
+
+    /// The file is a shortened copy of the run that found it. Only a second failure shows that it fails too.
+    fn replays_run(&self) -> bool {
+        self.run.is_some() && self.shown.rate.failed == 1
     }
 
     /// The directory of the run with its smallest case.
@@ -307,6 +314,8 @@ impl<'a> Finding<'a> {
         end.extend(self.duplicates().map(|it| verbatim("", &it)));
         let folder = self.run.as_ref().map(|(data, _)| &data.scope.folder);
         end.extend(folder.map(|it| verbatim("report", &format!("{it}/{REPORT}"))));
+        let file = self.replays_run().then(|| self.file.to_string_lossy());
+        end.extend(file.map(|it| verbatim("workload", &it)));
         end.push(verbatim("reproduce", &self.command));
         end.extend(footer);
         let Some((data, _)) = self.run.as_ref().filter(|_| self.is_main()) else {

@@ -110,8 +110,8 @@ pub(crate) struct CompareArgs {
 
 const COMPARE_EXIT_CODES: &str = "\
 Exit codes:
-  0  the verdicts are the same, or both runs pass and need no verdict
-  1  the verdicts differ, or only one run has another failure, such as a crash
+  0  both runs pass, and have the same verdict or need none
+  1  the verdicts differ, the second run fails, or it passes and the first fails
   2  a run lacks a required verdict, ended early or had an unverified fault";
 
 #[derive(Debug, Args)]

@@ -134,7 +134,7 @@ const COMMON_MODELS: [&str; 10] = [
 const OF_A_PART: Kind = Kind {
     value: "the worst of all nodes and operations, or of those in brackets: n2, majority, minority, reads, \
             writes",
-    heading: "metrics of the worst node and operation (narrow them in parentheses to \
+    heading: "metrics by node and operation (narrow them in parentheses to \
               a node, leader, followers, untouched, majority, minority, reads or writes)",
 };
 const OF_ALL: Kind = Kind { value: "of the whole run", heading: "metrics of the whole run" };

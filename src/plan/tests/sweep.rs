@@ -63,6 +63,7 @@ fn assert_fits(plan: &RunSpec) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn every_built_in_workload_is_copied_stored_and_printed() {
     let targets = ["reference", "etcd", "memcached", "postgres", PROGRAM, "", "etcd@3.6.4,3.6.5"];
     let mut unused = targets.to_vec();

@@ -141,7 +141,7 @@ fn many_processes_share_a_few_lanes_above_the_values_of_their_node() {
 
 #[test]
 fn a_long_key_leads_to_its_other_operations_and_a_filter_outlasts_a_change_of_key() {
-    let stale = [("write", "x", 1), ("write", "x", 2), ("read", "x", 1), ("write", "clean", 1)];
+    let stale = [("write", "x", 1), ("write", "x", 2), ("read", "x", 1), ("read", "invented", 9)];
     let operations = stale.into_iter().chain([("read", "x", 2); 400]);
     let mut lines = String::new();
     for (number, (f, key, value)) in operations.enumerate() {
@@ -152,19 +152,21 @@ fn a_long_key_leads_to_its_other_operations_and_a_filter_outlasts_a_change_of_ke
     }
     let (mut tab, _directory) = open(&lines, "register");
     tab.click("#why a", "Show in the history");
-    tab.click("#history-scope", "Show all operations");
-    tab.wait_for("#history-beyond", " later operations");
-    tab.click("#history-beyond a", " later operations");
-    tab.wait_for("#history-beyond", " earlier operations");
-
     let select = |id: &str, text: &str| {
         let menu = format!("document.getElementById('{id}')");
         let index = format!("[...{menu}.options].findIndex((it) => it.text.startsWith('{text}'))");
         format!("{menu}.selectedIndex = {index}; {menu}.dispatchEvent(new Event('change'))")
     };
+    tab.evaluate(&select("history-key", "x"));
+    tab.wait_for("#history-details", "Stale read");
+    tab.click("#history-scope", "Show all operations");
+    tab.wait_for("#history-beyond", " later operations");
+    tab.click("#history-beyond a", " later operations");
+    tab.wait_for("#history-beyond", " earlier operations");
+
     tab.evaluate(&select("history-kind", "stale reads"));
     eventually("the filter's address", || tab.evaluate("location.hash.includes('stale')") == true);
-    tab.evaluate(&select("history-key", "clean"));
+    tab.evaluate(&select("history-key", "invented"));
     tab.wait_for("#history-unmatched", "This key has no stale reads.");
     tab.wait_for("#history-kind :checked", "stale reads");
 }

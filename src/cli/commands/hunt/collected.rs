@@ -31,7 +31,8 @@ pub fn print(folders: &[PathBuf]) -> Exit {
     for (asked, shown, file) in &earlier {
         let finding = format!("{}: {}", asked.title(), shown.witness);
         paragraph("- ", &finding, 3, Screen::stdout()).iter().for_each(|line| println!("{line}"));
-        println!("  reproduce  {}", asked.again(file, shown));
+        println!("  reproduce  {}", Finding::new(asked, shown, file.clone()).command);
+        println!("  workload   {}", file.display());
     }
     for (position, hunt) in hunts.iter().enumerate() {
         if position > 0 || !earlier.is_empty() {

@@ -150,6 +150,7 @@ fn assert_visible(fields: &[(Field, Value)], contexts: &[Context], wrap: impl Fn
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn every_field_of_a_workload_is_applied_rejected_or_listed() {
     let schema = schema(Kind::Workload, &[]);
     let fields = in_files(&schema, "workloads", |file| plan(&format!("{file:#}"), "", &[]).err());
