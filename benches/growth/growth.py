@@ -103,6 +103,9 @@ class Bench:
         by_rows = product(["register"], list(ROW_FORMATS)[1:], ORDERS)
         by_events = product(["register"], EVENT_FORMATS, ["start"])
         for (model, form, order), is_valid, clock in product([*by_model, *by_rows, *by_events], [True, False], TICKS):
+            # That format has no times, so the order of the events in one tick would count as real.
+            if (form, clock) == ("text", "coarse"):
+                continue
             name = f"check {model} {form} {'valid' if is_valid else 'anomaly'} {clock} by-{order}"
             yield Case(name, partial(self.check, model, form, is_valid, clock, order))
         yield Case("plan statements", self.plan_sql)
