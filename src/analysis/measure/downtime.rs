@@ -75,8 +75,9 @@ impl Downtime {
         self.outages.iter().map(ServiceOutage::length).sum()
     }
 
+    /// The longest outage, or the earliest of several that are equally long.
     pub fn longest(&self) -> Option<&ServiceOutage> {
-        self.outages.iter().max_by_key(|it| it.length())
+        self.outages.iter().rev().max_by_key(|it| it.length())
     }
 
     /// Whether other keys were served during the longest outage.

@@ -12,7 +12,7 @@ use splitbrain_checkers::history::Time;
 use splitbrain_plan::name_drawn_nodes;
 use splitbrain_plan::stored_secrets::concealed_request;
 use splitbrain_spec::RunRequest;
-use splitbrain_store::{CrashPoint, RunFolder};
+use splitbrain_store::RunFolder;
 use splitbrain_support::exit::Exit;
 use splitbrain_support::screen::say;
 use splitbrain_support::text;
@@ -243,7 +243,6 @@ impl Search<'_> {
             }
         };
         let folder = RunFolder::open(Path::new(&summary.scope.folder))?;
-        let points = folder.crash_points()?;
         let plan = folder.spec()?;
         let read = |view| analysis::read(&folder.view(&view), view).map_err(io::Error::other);
         let workloads = plan.views().into_iter().map(read).collect::<io::Result<Vec<_>>>()?;
@@ -267,7 +266,7 @@ impl Search<'_> {
         }
         let mut failures = Failure::distinct(failures(&summary, &folder, self.asked.keep_going)?);
         let has_failed = !failures.is_empty();
-        let counted = self.count(&summary, &workloads, &folder, &points, has_failed)?;
+        let counted = self.count(&summary, &workloads, &folder, has_failed)?;
         let is_clean = counted.is_some() && !has_failed;
         tally.clean += usize::from(is_clean);
         if self.is_done(findings) {
@@ -290,8 +289,8 @@ impl Search<'_> {
         let found = failures.iter().map(|it| Finding::new(seed, it.clone(), case.clone(), run));
         let is_example = findings.add(found, &summary.report);
         if let Some(explorer) = &mut self.explorer {
-            explorer.observe(&workloads, &points, &case.stress, was_overloaded);
-            let mut seen = Observation::of(run, &folder, &points, counted.as_deref());
+            explorer.observe(&workloads, &run.crash_points, &case.stress, was_overloaded);
+            let mut seen = Observation::of(run, &folder, &run.crash_points, counted.as_deref());
             seen.causes.extend(failures.iter().filter_map(|it| findings.cause(it)));
             explorer.finish(seed, &seen, &mut self.measured, &mut self.coverage);
         }
@@ -325,7 +324,6 @@ impl Search<'_> {
         summary: &Summary,
         workloads: &[Recorded],
         folder: &RunFolder,
-        points: &[CrashPoint],
         has_failed: bool,
     ) -> io::Result<Option<Vec<VerifiedFault>>> {
         let run = &workloads[0];
@@ -345,7 +343,7 @@ impl Search<'_> {
         let unverified = reasons.filter(|it| it.source == Source::Fault).count();
         // The coverage has a row for the crash points that never occurred.
         let unverified = unverified.saturating_sub(analysis::never_fired(run).len());
-        self.coverage.add_run(workloads, &faults, points, unverified);
+        self.coverage.add_run(workloads, &faults, &run.crash_points, unverified);
         for workload in workloads {
             self.coverage.add_workload(workload, &stored_outcome(folder, &workload.plan)?.excused);
         }

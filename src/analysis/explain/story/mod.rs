@@ -146,10 +146,11 @@ pub fn of_run(run: &RunData) -> Story {
     };
     // Without a pattern, nothing ties the faults to a violation, and the steps of a later one would only suggest it.
     let subject = subject.map(|it| {
-        let is_unexplained =
-            Evidence::of(&record, &it).patterns().iter().all(|it| *it == Pattern::NoFaultNeeded);
         let is_late = record.disturbed.is_some_and(|fault| fault < it.time);
-        (is_unexplained && is_late).then(|| Subject::before_faults(&record)).flatten().unwrap_or(it)
+        let early = is_late.then(|| Subject::before_faults(&record)).flatten();
+        let is_unexplained =
+            || Evidence::of(&record, &it).patterns().iter().all(|it| *it == Pattern::NoFaultNeeded);
+        early.filter(|_| is_unexplained()).unwrap_or(it)
     });
     let (events, patterns, captions, operation) = match &subject {
         Some(subject) => {

@@ -2,7 +2,6 @@
 //! of the application's address if it is longer.
 
 use std::cmp::Ordering::Greater;
-use std::cmp::Reverse;
 use std::time::Duration;
 
 use splitbrain_checkers::availability::Class;
@@ -60,8 +59,7 @@ fn place(
     location: &str,
     downtime: &Downtime,
 ) -> String {
-    let longest = downtime.outages.iter().min_by_key(|it| Reverse(it.length()));
-    let Some(longest) = longest else { return "no outage of the service".into() };
+    let Some(longest) = downtime.longest() else { return "no outage of the service".into() };
     let shard = if downtime.is_of_shard() { " of some keys" } else { "" };
     let fault = fault.map(|it| format!(", in {} {}", run.stretch(), it + 1)).unwrap_or_default();
     format!("{class}{shard}{location} from {}{fault}", longest.during.start)
