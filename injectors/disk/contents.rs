@@ -11,7 +11,7 @@ use nix::errno::Errno;
 use nix::fcntl::{FallocateFlags, fallocate};
 use nix::unistd::{Whence, lseek};
 
-use super::model::{BLOCK, Block, FileState, blocks_of};
+use super::model::{BLOCK, Block, blocks_of};
 
 pub const KEEP_SIZE: FallocateFlags = FallocateFlags::FALLOC_FL_KEEP_SIZE;
 const PUNCH_HOLE: FallocateFlags = FallocateFlags::FALLOC_FL_PUNCH_HOLE.union(KEEP_SIZE);
@@ -60,12 +60,17 @@ pub fn allocate(file: &File, mode: FallocateFlags, bytes: Range<u64>) -> io::Res
     Ok(())
 }
 
-pub fn restore(file: &File, state: &FileState) -> io::Result<()> {
-    for (number, block) in state.blocks.range(blocks_of(0..state.length)) {
+/// Gives a file this length and these blocks.
+pub fn restore<'b>(
+    file: &File,
+    length: u64,
+    blocks: impl Iterator<Item = (&'b u64, &'b Block)>,
+) -> io::Result<()> {
+    for (number, block) in blocks.filter(|(number, _)| **number * BLOCK < length) {
         match block {
             Some(page) => file.write_all_at(&**page, number * BLOCK)?,
             None => fallocate(file, PUNCH_HOLE, (number * BLOCK) as i64, BLOCK as i64)?,
         }
     }
-    file.set_len(state.length)
+    file.set_len(length)
 }

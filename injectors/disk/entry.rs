@@ -31,6 +31,11 @@ impl Entry {
         Ok(fs::symlink_metadata(self.path())?.ino())
     }
 
+    /// The inode of its folder, and its name.
+    pub fn key(&self) -> io::Result<(u64, OsString)> {
+        Ok((self.folder.metadata()?.ino(), self.name.clone()))
+    }
+
     /// Its current path relative to `root`, or only its name if the kernel cannot report that.
     pub fn path_below(&self, root: &File) -> String {
         let [folder, root] = [&*self.folder, root].map(|it| fs::read_link(path_of(it)).ok());

@@ -25,9 +25,11 @@ pub struct Change {
     pub call: Option<FileCall>,
     /// Relative to the mount point. For a rename the new path comes first.
     pub paths: Vec<PathBuf>,
-    /// Owns the FUSE reply, which sends `EIO` if it is dropped.
-    pub apply: Box<dyn FnOnce() -> Response + Send>,
+    pub apply: Apply,
 }
+
+/// Gets the call, unless calls are ignored, and its paths. Owns the FUSE reply, which sends `EIO` if it is dropped.
+pub type Apply = Box<dyn FnOnce(Option<FileCall>, &[PathBuf]) -> Response + Send>;
 
 /// The result of a change, not sent yet.
 pub struct Response {
@@ -122,7 +124,7 @@ impl State {
                     self.queue.push_front(Step::Counted(change));
                 }
                 Step::Counted(Change { call, paths, apply }) => {
-                    let response = apply();
+                    let response = apply(call, &paths);
                     if let Some(call) = call.filter(|_| response.is_ok) {
                         self.reach(At::After, call, &paths);
                     }
@@ -186,7 +188,7 @@ mod tests {
         fn write(&self, file: &str) {
             let [applied, sent] = ["apply", "send"].map(|it| self.recorder(format!("{it} {file}")));
             let is_ok = !file.ends_with('!');
-            let apply = Box::new(move || {
+            let apply = Box::new(move |_, _: &[PathBuf]| {
                 applied();
                 Response { is_ok, send: Box::new(sent) }
             });

@@ -8,7 +8,6 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Instant;
 
 use fuser::{Errno, FileAttr, FileHandle, FileType, INodeNo, Owner};
 use nix::fcntl::AtFlags;
@@ -118,7 +117,7 @@ impl Shared {
     /// Records the result of a call. Those that fail only because the power is off are not the program's.
     pub fn observe(&self, call: Option<FileCall>, paths: &[PathBuf], is_complete: bool) {
         if let Some(call) = call.filter(|_| !self.is_off.load(Ordering::SeqCst)) {
-            self.lapses().observe(call, paths, is_complete, Instant::now());
+            self.lapses().observe(call, paths, is_complete, super::now());
         }
     }
 
@@ -126,6 +125,10 @@ impl Shared {
         let inodes = self.inodes();
         let inode = inodes.get(&inode.0).ok_or(nix::errno::Errno::ESTALE)?;
         Ok(Arc::clone(&inode.held))
+    }
+
+    pub fn has_base(&self) -> bool {
+        self.lower.is_some()
     }
 
     /// Where the contents of a file of the base are, until it is changed.
@@ -205,10 +208,13 @@ impl Shared {
         make: impl FnOnce(&Path) -> io::Result<()>,
     ) -> io::Result<FileAttr> {
         let entry = self.entry(folder, name)?;
-        self.store.make(entry.clone(), make)?;
+        self.store.make(entry.clone(), |path| {
+            make(path)?;
+            // Where the sandbox has one user only, everything is that user's.
+            let _ = own(&hold(path)?, Some(owner.uid), Some(owner.gid));
+            Ok(())
+        })?;
         self.was_written.store(true, Ordering::Relaxed);
-        // Where the sandbox has one user only, everything is that user's.
-        let _ = own(&hold(&entry.path())?, Some(owner.uid), Some(owner.gid));
         self.look(&entry)
     }
 
@@ -219,8 +225,8 @@ impl Shared {
         from: u64,
         bytes: &[u8],
     ) -> io::Result<usize> {
+        self.was_written.store(true, Ordering::Relaxed);
         if self.is_off.load(Ordering::SeqCst) {
-            self.was_written.store(true, Ordering::Relaxed);
             return Ok(bytes.len());
         }
         self.troubles.check(Call::Write)?;

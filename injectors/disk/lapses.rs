@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::time::Instant;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -29,7 +29,7 @@ pub type CallSet = BTreeSet<(FileCall, String)>;
 pub struct Lapses {
     failed: BTreeSet<FailedCall>,
     /// The files that were written since their last sync, each with a later rename.
-    unsynced: BTreeMap<PathBuf, Option<(PathBuf, Instant)>>,
+    unsynced: BTreeMap<PathBuf, Option<(PathBuf, Duration)>>,
     /// The patterns of the files that have had a sync.
     synced: BTreeSet<String>,
     /// The files that lost data in a power cut, until they are opened.
@@ -51,7 +51,7 @@ struct Renames {
 
 impl Lapses {
     /// For a rename, the new path comes first.
-    pub fn observe(&mut self, call: FileCall, paths: &[PathBuf], is_complete: bool, now: Instant) {
+    pub fn observe(&mut self, call: FileCall, paths: &[PathBuf], is_complete: bool, now: Duration) {
         let Some(path) = paths.first() else { return };
         match call {
             FileCall::Write | FileCall::Fsync
@@ -79,7 +79,7 @@ impl Lapses {
         }
     }
 
-    fn rename(&mut self, from: &Path, to: &Path, now: Instant) {
+    fn rename(&mut self, from: &Path, to: &Path, now: Duration) {
         self.unsynced.remove(to);
         if self.unsynced.remove(from).is_some() {
             self.unsynced.insert(to.into(), Some((from.into(), now)));
@@ -102,7 +102,7 @@ impl Lapses {
     }
 
     /// Adds the renames that preceded a sync to the damage of a power cut at `time`.
-    pub fn power_cut(&mut self, damage: &mut Damage, time: Instant) {
+    pub fn power_cut(&mut self, damage: &mut Damage, time: Duration) {
         self.renames.values_mut().for_each(|it| it.directory = None);
         let mut unsynced = std::mem::take(&mut self.unsynced);
         for file in &mut damage.files {
@@ -112,7 +112,7 @@ impl Lapses {
             file.renamed =
                 rename.filter(|_| !damage.undone.iter().any(is_undone)).map(|(from, at)| {
                     let from = from.to_string_lossy().into_owned();
-                    Renamed { from, before: time.saturating_duration_since(at) }
+                    Renamed { from, before: time.saturating_sub(at) }
                 });
         }
     }
@@ -149,7 +149,7 @@ mod tests {
 
     /// Plays calls such as `rename NEW OLD`. `cut FILE` is a power cut in which the file loses data.
     fn after(calls: &str) -> (Lapses, Damage) {
-        let (mut lapses, mut damage, now) = (Lapses::default(), Damage::default(), Instant::now());
+        let (mut lapses, mut damage, now) = (Lapses::default(), Damage::default(), Duration::ZERO);
         for call in calls.split("; ") {
             let (word, paths) = call.split_once(' ').unwrap();
             let paths = Vec::from_iter(paths.split(' ').map(PathBuf::from));

@@ -103,12 +103,6 @@ pub struct Undone {
     pub only_on: Option<FileSystem>,
 }
 
-impl From<UndoneChange> for Undone {
-    fn from(change: UndoneChange) -> Undone {
-        Undone { change, only_on: None }
-    }
-}
-
 /// The full result of a power cut.
 #[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -135,14 +129,34 @@ pub struct Survivors {
     pub file_system: Option<FileSystem>,
 }
 
-impl Survivors {
+/// As [`Survivors`], with separate shares for the journal and for the data of files.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Survival {
+    /// Of the uncommitted changes of names, lengths and extents.
+    pub journal: f64,
+    pub data: f64,
+    pub seed: u64,
+    pub file_system: Option<FileSystem>,
+}
+
+impl From<Survivors> for Survival {
+    fn from(Survivors { share, seed, file_system }: Survivors) -> Survival {
+        Survival { journal: share, data: share, seed, file_system }
+    }
+}
+
+impl Survival {
+    /// What a kill leaves.
+    pub const ALL: Survival =
+        Survival { journal: 1.0, data: 1.0, seed: 0, file_system: Some(FileSystem::Ext4) };
+
     pub(super) fn include(&self, file: u64, sector: u64) -> bool {
-        fraction(&[self.seed, file, sector]) < self.share
+        fraction(&[self.seed, file, sector]) < self.data
     }
 
     /// How many of the oldest records of a journal survive. Every number can, and their mean is near the share.
     pub(super) fn prefix(&self, records: usize) -> usize {
-        let part = fraction(&[self.seed]).powf(1.0 / self.share - 1.0);
+        let part = fraction(&[self.seed]).powf(1.0 / self.journal - 1.0);
         records.min((part * (records + 1) as f64) as usize)
     }
 }

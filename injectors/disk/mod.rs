@@ -24,6 +24,9 @@
 //! A power cut leaves a state that ext4 or XFS can leave with default options. The section "Durability model" of
 //! docs/faults.md defines them. Unsynced data is in memory twice, once in the backing files and once in the model.
 //!
+//! [`Disk::start_record`] keeps every change, so that [`Disk::enter_crash_state`] can later give the disk the state of a
+//! power cut at any instant.
+//!
 //! # Limits
 //!
 //! - `sync` and `syncfs` never reach this file system. [Trace](crate::writes) them, and call [`Disk::flush`].
@@ -35,6 +38,7 @@
 mod base;
 mod breakpoint;
 mod contents;
+mod crash_states;
 mod entry;
 mod flip;
 mod gate;
@@ -45,6 +49,7 @@ mod memory;
 mod model;
 mod mounted;
 mod pattern;
+mod record;
 mod reply;
 mod store;
 mod trouble;
@@ -59,9 +64,10 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
-use std::time::Instant;
+use std::time::Duration;
 
 use fuser::{BackgroundSession, Config, MountOption, Notifier, SessionACL};
+use nix::time::{ClockId, clock_gettime};
 
 use crate::ask_for_short_slices;
 
@@ -70,14 +76,19 @@ use inodes::Shared;
 use memory::Memory;
 use model::Change;
 use mounted::Mounted;
+use record::Record;
 use store::Store;
 
 pub use base::{Base, BaseFile};
 pub use breakpoint::{ArmedBreakpoint, At, Breakpoint, FileCall};
+pub use crash_states::Recording;
 pub use flip::Flip;
 pub use gate::CallCounts;
 pub use lapses::{CallSet, FailedCall};
-pub use loss::{Damage, FileSystem, Lost, LostFile, Renamed, Survivors, Undone, UndoneChange};
+pub use loss::{
+    Damage, FileSystem, Lost, LostFile, Renamed, Survival, Survivors, Undone, UndoneChange,
+};
+pub use record::{RECORD_LIMIT, RecordedCall};
 pub use trouble::{Call, Trouble};
 pub use truncate::Truncation;
 
@@ -91,7 +102,9 @@ pub struct Disk {
     config: Config,
     shared: Arc<Shared>,
     /// When the power was last cut.
-    cut: Mutex<Instant>,
+    cut: Mutex<Duration>,
+    /// A record that has ended.
+    record: Mutex<Option<Record>>,
     // Dropped last: the files are in it.
     memory: Memory,
 }
@@ -151,8 +164,8 @@ impl Disk {
             MountOption::NoAtime,
             set_id,
         ];
-        let (sessions, cut) = (Mutex::default(), Mutex::new(Instant::now()));
-        let disk = Disk { sessions, config, shared, cut, memory };
+        let (sessions, cut, record) = Default::default();
+        let disk = Disk { sessions, config, shared, cut, record, memory };
         disk.add_mount(folder)?;
         Ok(disk)
     }
@@ -206,7 +219,7 @@ impl Disk {
     /// stops every program at once, so pause the programs first and kill them while the power is off.
     pub fn power_off(&self) {
         self.shared.is_off.store(true, Ordering::SeqCst);
-        *self.cut.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
+        *self.cut.lock().unwrap_or_else(PoisonError::into_inner) = now();
     }
 
     /// Discards what was unsynced at the power cut, except for `survivors`. No file may be open for
@@ -228,7 +241,7 @@ impl Disk {
         }
         // The kernel still holds dirty mapped pages, which this flushes.
         self.forget_contents();
-        let (mut damage, entries) = self.shared.store.take_back(survivors)?;
+        let (mut damage, entries) = self.shared.store.take_back(survivors.into())?;
         let cut = *self.cut.lock().unwrap_or_else(PoisonError::into_inner);
         self.shared.lapses().power_cut(&mut damage, cut);
         self.shared.is_off.store(false, Ordering::SeqCst);
@@ -292,6 +305,7 @@ impl Disk {
     /// # Errors
     /// If no matching file contains data.
     pub fn flip(&self, pattern: &str, bits: u32, seed: u64) -> io::Result<Vec<Flip>> {
+        self.shared.store.end_record();
         let flips = flip::flip(&path_of(&self.shared.store.root), pattern, bits, seed)?;
         self.forget_contents();
         Ok(flips)
@@ -373,6 +387,11 @@ impl Disk {
             }
         }
     }
+}
+
+/// `CLOCK_MONOTONIC`, which all disks of a host share.
+fn now() -> Duration {
+    clock_gettime(ClockId::CLOCK_MONOTONIC).expect("Linux has this clock").into()
 }
 
 /// A number that looks random and is the same for the same words.

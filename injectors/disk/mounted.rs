@@ -28,7 +28,7 @@ use nix::unistd::{Whence, linkat, lseek};
 use super::breakpoint::FileCall;
 use super::entry::path_of;
 use super::inodes::{Shared, own};
-use super::model::{Change, SyncCall};
+use super::model::SyncCall;
 use super::reply::{answer, change};
 use super::trouble::Call;
 use super::writers::READER;
@@ -154,7 +154,7 @@ impl Filesystem for Mounted {
                 let follow = UtimensatFlags::FollowSymlink;
                 utimensat(AT_FDCWD, &path_of(&held), &accessed, &modified, follow)?;
             }
-            shared.store.record(Change::Touch(inode.0));
+            shared.store.touch(inode.0, &held)?;
             shared.attributes(inode)
         };
         // Writeback also sets timestamps, and must not fail.
@@ -374,12 +374,11 @@ impl Filesystem for Mounted {
             return answer!(self.shared, reply, written, count => reply.written(count as u32));
         }
         let (paths, bytes) = (self.shared.path(inode, None), bytes.to_vec());
-        let own_paths = Vec::from_iter(paths.clone());
         // For `O_SYNC` and `O_DSYNC`, the kernel sends a sync after the write (`generic_write_sync`).
         let write = move |shared: &Shared| {
             let count = shared.write(inode, handle, from, &bytes)?;
             if count < bytes.len() {
-                shared.observe(Some(FileCall::Write), &own_paths, false);
+                shared.observe(Some(FileCall::Write), shared.path(inode, None).as_slice(), false);
             }
             Ok(count as u32)
         };

@@ -15,11 +15,10 @@ macro_rules! change {
     ($shared:expr, $reply:ident, ($call:expr, $paths:expr), $apply:expr, $value:pat => $answer:expr) => {{
         let shared = std::sync::Arc::clone($shared);
         let (call, paths): (_, Vec<_>) = ($call.into(), $paths.into_iter().collect());
-        let own_paths = paths.clone();
-        let apply = Box::new(move || {
+        let apply = Box::new(move |call, paths: &[std::path::PathBuf]| {
             let result: std::io::Result<_> = $apply(&shared);
             let is_ok = result.is_ok();
-            shared.observe(call, &own_paths, is_ok);
+            shared.observe(call, paths, is_ok);
             let send = Box::new(move || answer!(shared, $reply, result, $value => $answer));
             $crate::disk::gate::Response { is_ok, send }
         });

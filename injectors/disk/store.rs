@@ -12,12 +12,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use nix::errno::Errno;
 use nix::fcntl::FallocateFlags;
 
-use super::contents;
 use super::entry::{Entry, files, hold, path_of};
-use super::loss::{Damage, FileSystem, Lost, LostFile, Survivors, Undone};
+use super::loss::{Damage, FileSystem, Survival, Survivors};
 use super::model::{BLOCK, Change, CrashState, Entries, Inode, Model, blocks_of};
+use super::record::{Attributes, Image, Record, Relink, Step};
 use super::undo::Undo;
 use super::writers::{UNKNOWN, Writers};
+use super::{contents, now};
 
 /// Files that always have their newest state.
 #[derive(Debug)]
@@ -39,6 +40,7 @@ struct Unsynced {
     durable: u64,
     /// Names what was removed.
     last: u64,
+    record: Option<Record>,
 }
 
 impl Store {
@@ -58,8 +60,65 @@ impl Store {
     }
 
     /// Records a call that leaves the backing files as they are, such as a sync.
-    pub fn record(&self, change: Change<'_>) {
+    pub fn record(&self, change: Change) {
         self.unsynced().apply(change);
+    }
+
+    /// Records new permissions, owners or timestamps. `held` is as from [`hold`].
+    pub fn touch(&self, inode: Inode, held: &File) -> io::Result<()> {
+        let mut unsynced = self.unsynced();
+        unsynced.apply(Change::Touch(inode));
+        let metadata = held.metadata()?;
+        // A symbolic link has no permissions, and its target cannot be read through a descriptor's path.
+        if unsynced.record.is_some() && !metadata.is_symlink() {
+            let attributes = Attributes::of(&path_of(held), &metadata)?;
+            unsynced.note(|| Step::Attributes(metadata.ino(), attributes));
+        }
+        Ok(())
+    }
+
+    /// Makes everything durable, and starts a record.
+    pub fn start_record(&self) -> io::Result<()> {
+        let mut unsynced = self.unsynced();
+        unsynced.apply(Change::SyncAll);
+        let image = Image::read(&path_of(&self.root))?;
+        let is_too_large = image.is_none();
+        let record = unsynced.record.insert(Record::new(image.unwrap_or_default()));
+        if is_too_large {
+            record.end(now());
+        }
+        Ok(())
+    }
+
+    /// Call before a change that the record cannot describe.
+    pub fn end_record(&self) {
+        self.unsynced().end_record();
+    }
+
+    pub fn take_record(&self) -> Option<Record> {
+        self.unsynced().record.take()
+    }
+
+    /// Replaces all files by those of an image, or by those from before the first replacement. Returns the old and
+    /// the new names in the root.
+    pub fn replace(&self, image: Option<&Image>) -> io::Result<Vec<OsString>> {
+        let mut unsynced = self.unsynced();
+        unsynced.apply(Change::SyncAll);
+        let root = path_of(&self.root);
+        let [original, discarded] =
+            ["original", "discarded"].map(|it| path_of(&self.removed).join(it));
+        let aside = if fs::exists(&original)? { &discarded } else { &original };
+        fs::create_dir(aside)?;
+        let mut names = move_entries(&root, aside)?;
+        if *aside == discarded {
+            fs::remove_dir_all(aside)?;
+        }
+        match image {
+            Some(image) => image.write(&root)?,
+            None => move_entries(&original, &root).and_then(|_| fs::remove_dir(&original))?,
+        }
+        names.extend(entry_names(&root)?);
+        Ok(names)
     }
 
     /// Something new under that name, which `make` makes.
@@ -69,18 +128,21 @@ impl Store {
         let made = fs::symlink_metadata(entry.path())?;
         // A further hard link changes only the link count.
         let created = (made.nlink() == 1).then_some(made.ino());
-        let touched = vec![entry.folder.metadata()?.ino(), made.ino()];
-        unsynced.change_entries(Entries { touched, created, replacing: None }, Undo::Made(entry));
+        let (name, attributes) = (entry.key()?, Attributes::of(&entry.path(), &made)?);
+        let entries = Entries { touched: vec![name.0, made.ino()], created, replacing: None };
+        let relink = Relink::Create(name, made.ino(), attributes);
+        unsynced.change_entries(entries, relink, Undo::Made(entry));
         Ok(())
     }
 
     /// Removes a file or an empty folder.
     pub fn remove(&self, entry: Entry) -> io::Result<()> {
         let mut unsynced = self.unsynced();
-        let touched = vec![entry.folder.metadata()?.ino(), entry.inode()?];
+        let name = entry.key()?;
+        let touched = vec![name.0, entry.inode()?];
         let kept = self.put_aside(&mut unsynced, &entry)?;
         let entries = Entries { touched, ..Entries::default() };
-        unsynced.change_entries(entries, Undo::Removed { entry, kept });
+        unsynced.change_entries(entries, Relink::Remove(name), Undo::Removed { entry, kept });
         Ok(())
     }
 
@@ -88,7 +150,8 @@ impl Store {
     pub fn rename(&self, from: Entry, to: Entry) -> io::Result<()> {
         let mut unsynced = self.unsynced();
         let inode = from.inode()?;
-        let mut touched = vec![from.folder.metadata()?.ino(), to.folder.metadata()?.ino(), inode];
+        let (old_name, new_name) = (from.key()?, to.key()?);
+        let mut touched = vec![old_name.0, new_name.0, inode];
         let replaced = match to.inode() {
             Ok(replaced) => {
                 touched.push(replaced);
@@ -104,7 +167,8 @@ impl Store {
         }
         let replacing = replaced.is_some().then_some(inode);
         let entries = Entries { touched, created: None, replacing };
-        unsynced.change_entries(entries, Undo::Moved { from, to, replaced });
+        let relink = Relink::Rename { from: old_name, to: new_name };
+        unsynced.change_entries(entries, relink, Undo::Moved { from, to, replaced });
         Ok(())
     }
 
@@ -129,10 +193,17 @@ impl Store {
     ) -> io::Result<usize> {
         let mut unsynced = self.unsynced();
         let before = unsynced.find(inode, file, offset..offset + data.len() as u64)?;
-        let count = file.write_at(data, offset)?;
+        let written = file.write_at(data, offset);
+        let count = *written.as_ref().unwrap_or(&0);
         let allocates = file.metadata()?.blocks() > before.blocks();
-        unsynced.apply(Change::Write { inode, offset, data: &data[..count], allocates, writer });
-        Ok(count)
+        if count > 0 {
+            let data = data[..count].into();
+            unsynced.apply(Change::Write { inode, offset, data, allocates, writer });
+        }
+        if count < data.len() {
+            unsynced.note(|| Step::FailedWrite(inode));
+        }
+        written
     }
 
     pub fn set_length(&self, inode: Inode, file: &Arc<File>, length: u64) -> io::Result<()> {
@@ -146,6 +217,7 @@ impl Store {
     /// Shortens a file as damage does: no power cut undoes it, and it makes nothing else durable.
     pub fn cut(&self, inode: Inode, file: &File, length: u64) -> io::Result<()> {
         let mut unsynced = self.unsynced();
+        unsynced.end_record();
         file.set_len(length)?;
         unsynced.apply(Change::Cut { inode, length });
         Ok(())
@@ -175,29 +247,28 @@ impl Store {
     }
 
     /// Discards what is not durable. Also returns the entries that changed. Nothing may write meanwhile.
-    pub fn take_back(&self, survivors: Survivors) -> io::Result<(Damage, Vec<Entry>)> {
+    pub fn take_back(&self, survival: Survival) -> io::Result<(Damage, Vec<Entry>)> {
         let mut unsynced = self.unsynced();
-        let state = unsynced.model.after_power_cut(survivors);
+        unsynced.note(|| Step::PowerCut(survival));
+        let state = unsynced.model.after_power_cut(survival);
         let mut paths = self.paths()?;
         let kept = (state.entries - unsynced.durable) as usize;
         let (mut changed, mut undone) = (Vec::new(), Vec::new());
-        for (number, undo) in unsynced.undo.split_off(kept).into_iter().enumerate().rev() {
-            let is_exclusive = state.entries + (number as u64) < state.other_entries;
-            let only_on = is_exclusive.then_some(state.system);
-            undone.push(Undone { change: undo.describe(&self.root), only_on });
+        for undo in unsynced.undo.split_off(kept).into_iter().rev() {
+            undone.push(undo.describe(&self.root));
             changed.extend(undo.apply()?);
         }
         // A file whose removal was undone has a path only now.
         for (inode, path) in self.paths()? {
             paths.entry(inode).or_insert(path);
         }
-        let mut damage = unsynced.restore(&state, paths)?;
-        (damage.lost.entries, damage.undone) = (undone.len() as u64, undone);
+        unsynced.restore(&state)?;
         for survived in unsynced.undo.drain(..) {
             survived.discard();
         }
-        *unsynced = Unsynced { last: unsynced.last, ..Unsynced::default() };
-        Ok((damage, changed))
+        let (last, record) = (unsynced.last, unsynced.record.take());
+        *unsynced = Unsynced { last, record, ..Unsynced::default() };
+        Ok((state.damage(paths, undone), changed))
     }
 
     /// See [`Disk::discard_writes_of`](super::Disk::discard_writes_of).
@@ -208,6 +279,7 @@ impl Store {
         survivors: Survivors,
     ) -> io::Result<Option<Damage>> {
         let mut unsynced = self.unsynced();
+        unsynced.end_record();
         unsynced.apply(Change::Commit);
         // The commit is not the program's, so on XFS it would empty every file that a rename has just replaced.
         let system = survivors.file_system.unwrap_or(FileSystem::Ext4);
@@ -223,9 +295,9 @@ impl Store {
         let survivors = Survivors { file_system: Some(system), ..survivors };
         let mut state = unsynced.model.after_power_cut(survivors);
         state.files.retain(|inode, _| hit.contains_key(inode));
-        let damage = unsynced.restore(&state, self.paths()?)?;
+        unsynced.restore(&state)?;
         hit.into_keys().for_each(|inode| unsynced.apply(Change::Forget(inode)));
-        Ok(Some(damage))
+        Ok(Some(state.damage(self.paths()?, Vec::new())))
     }
 
     /// The path of every file.
@@ -240,8 +312,34 @@ impl Store {
     }
 }
 
+fn entry_names(directory: &Path) -> io::Result<Vec<OsString>> {
+    fs::read_dir(directory)?.map(|entry| Ok(entry?.file_name())).collect()
+}
+
+/// Returns their names.
+fn move_entries(from: &Path, to: &Path) -> io::Result<Vec<OsString>> {
+    let names = entry_names(from)?;
+    names.iter().try_for_each(|name| fs::rename(from.join(name), to.join(name)))?;
+    Ok(names)
+}
+
 impl Unsynced {
-    fn apply(&mut self, change: Change<'_>) {
+    fn apply(&mut self, change: Change) {
+        self.note(|| Step::Change(change.clone()));
+        self.tell_model(change);
+    }
+
+    fn note(&mut self, step: impl FnOnce() -> Step) {
+        if let Some(record) = &mut self.record {
+            record.add(now(), step());
+        }
+    }
+
+    fn end_record(&mut self) {
+        self.record.iter_mut().for_each(|it| it.end(now()));
+    }
+
+    fn tell_model(&mut self, change: Change) {
         for inode in self.model.apply(change) {
             self.files.remove(&inode);
         }
@@ -253,9 +351,10 @@ impl Unsynced {
         }
     }
 
-    fn change_entries(&mut self, entries: Entries, undo: Undo) {
+    fn change_entries(&mut self, entries: Entries, relink: Relink, undo: Undo) {
         self.undo.push_back(undo);
-        self.apply(Change::Entries(entries));
+        self.note(|| Step::Entries(entries.clone(), relink));
+        self.tell_model(Change::Entries(entries));
     }
 
     /// Tells the model the contents that a change of these bytes can affect. Returns the file's metadata.
@@ -289,28 +388,10 @@ impl Unsynced {
     }
 
     /// Gives the files their contents in that state.
-    fn restore(
-        &self,
-        state: &CrashState,
-        mut paths: BTreeMap<Inode, String>,
-    ) -> io::Result<Damage> {
-        let (mut lost, mut files) = (Lost::default(), Vec::new());
+    fn restore(&self, state: &CrashState) -> io::Result<()> {
         for (inode, file) in &state.files {
-            contents::restore(&self.files[inode], file)?;
-            lost.sectors += file.lost_sectors;
-            lost.survived += file.survived_sectors;
-            if file.lost_sectors > 0 {
-                lost.files += 1;
-                let named = |path| LostFile {
-                    path,
-                    bytes: file.lost_bytes,
-                    renamed: None,
-                    only_on: file.is_exclusive.then_some(state.system),
-                    ends_in_zeros: file.ends_in_zeros,
-                };
-                files.extend(paths.remove(inode).map(named));
-            }
+            contents::restore(&self.files[inode], file.length, file.blocks.iter())?;
         }
-        Ok(Damage { lost, files, ..Damage::default() })
+        Ok(())
     }
 }

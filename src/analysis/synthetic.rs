@@ -135,6 +135,7 @@ pub fn in_context<T>(
         memory_shortage: None,
         process_facts: Vec::new(),
         crash_points: Vec::new(),
+        crash_search: None,
         outside_files: Default::default(),
         unconfirmed_options: Vec::new(),
         adjusted_options: Vec::new(),

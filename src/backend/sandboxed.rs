@@ -114,6 +114,9 @@ impl Backend for Sandboxed<'_> {
     async fn finish_bootstrap(&self) -> Result<(), HarnessFault> {
         for disk in self.cluster.nodes().iter().filter_map(|node| node.disk()) {
             disk.sync().await.map_err(failed)?;
+            if self.plan.workload.searches_crash_states() {
+                disk.start_record().await.map_err(failed)?;
+            }
         }
         let files = self.network.outside_files();
         tokio::task::spawn_blocking(move || files.set_baseline()).await.map_err(failed)

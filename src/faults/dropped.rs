@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
-use splitbrain_injectors::disk::{Damage, FileSystem, Renamed, UndoneChange};
+use splitbrain_injectors::disk::{self, Damage, FileSystem, Renamed, UndoneChange};
 use splitbrain_support::text;
 
 use super::FaultRecord;
@@ -20,7 +20,7 @@ const UNTRACED_SYNCS: &str = "sync() and syncfs() were not traced, and have no e
 
 /// The unsynced changes that a power cut discarded.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Dropped {
+pub struct Dropped {
     /// Largest loss first.
     files: Vec<DroppedFile>,
     /// Files that lost data but are not in `files`.
@@ -39,9 +39,7 @@ pub(super) struct Dropped {
 struct Undone {
     node: Name,
     #[serde(flatten)]
-    change: UndoneChange,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    only_on: Option<FileSystem>,
+    undone: disk::Undone,
 }
 
 /// In the order in which losses are printed.
@@ -59,7 +57,7 @@ enum Loss {
 
 impl Undone {
     fn is_rename(&self) -> bool {
-        matches!(self.change, UndoneChange::Rename { .. })
+        matches!(self.undone.change, UndoneChange::Rename { .. })
     }
 }
 
@@ -101,11 +99,8 @@ impl Dropped {
         for (node, damage) in nodes {
             all_files += damage.lost.files;
             directory_changes += damage.lost.entries;
-            undone.extend(damage.undone.iter().map(|it| Undone {
-                node: node.clone(),
-                change: it.change.clone(),
-                only_on: it.only_on,
-            }));
+            let of_node = |it: &disk::Undone| Undone { node: node.clone(), undone: it.clone() };
+            undone.extend(damage.undone.iter().map(of_node));
             files.extend(damage.files.iter().map(|file| DroppedFile {
                 node: node.clone(),
                 path: file.path.clone(),
@@ -195,17 +190,17 @@ impl Dropped {
             (is_named(path), loss, line + &only_on(file.only_on) + zeros)
         });
         let changes = self.undone.iter().map(|it| {
+            let disk::Undone { change, only_on: system } = &it.undone;
             let is_unsynced = |file: &DroppedFile| {
-                file.node == it.node && it.change.paths().contains(&file.path.as_str())
+                file.node == it.node && change.paths().contains(&file.path.as_str())
             };
             let loss = match it.is_rename() {
                 true if self.files.iter().any(is_unsynced) => Loss::RenameOfUnsynced,
                 true => Loss::Rename,
                 false => Loss::Entry,
             };
-            let line =
-                format!("{} lost the unsynced {}{}", it.node, it.change, only_on(it.only_on));
-            (it.change.paths().into_iter().any(is_named), loss, line)
+            let line = format!("{} lost the unsynced {change}{}", it.node, only_on(*system));
+            (change.paths().into_iter().any(is_named), loss, line)
         });
         let mut shown = Vec::from_iter(files.chain(changes));
         shown.sort_by_key(|&(is_named, loss, _)| (!is_named, loss));
@@ -254,6 +249,10 @@ mod tests {
 
     use super::*;
 
+    fn undone(change: UndoneChange) -> disk::Undone {
+        disk::Undone { change, only_on: None }
+    }
+
     /// Files of 1 to `count` bytes.
     fn damage(count: u64, entries: u64) -> Damage {
         let file = |bytes: u64| json!({ "path": format!("wal/{bytes}\u{1b}"), "bytes": bytes });
@@ -291,8 +290,8 @@ mod tests {
         let mut damage = damage(9, 2);
         damage.files[0].path = "db/MANIFEST".into();
         damage.undone = vec![
-            UndoneChange::Create { path: "db/lock".into() }.into(),
-            UndoneChange::Rename { path: "db/a.tmp".into(), to: "db/a".into() }.into(),
+            undone(UndoneChange::Create { path: "db/lock".into() }),
+            undone(UndoneChange::Rename { path: "db/a.tmp".into(), to: "db/a".into() }),
         ];
         let stored = serde_json::to_value(Dropped::of(&[("n1".into(), damage)])).unwrap();
         assert_eq!(
@@ -314,7 +313,7 @@ mod tests {
             file.path = path.into();
         }
         damage.undone =
-            vec![UndoneChange::Rename { path: "tmp".into(), to: "wallet".into() }.into()];
+            vec![undone(UndoneChange::Rename { path: "tmp".into(), to: "wallet".into() })];
         let lines = Dropped::of(&[("n1".into(), damage)]).unwrap().lines("");
         let files = Vec::from_iter(lines[..3].iter().filter_map(|it| it.rsplit(' ').next()));
         assert_eq!(files, ["db-wal", "wallet", "db-shm"]);

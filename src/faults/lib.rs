@@ -39,6 +39,7 @@ pub use capabilities::Capabilities;
 pub use choice::Choice;
 pub use context::FaultContext;
 pub use crash_point::{FileEvent, HeldCall};
+pub use dropped::Dropped;
 pub use effect::{Effect, Failed, Unverified};
 pub use evidence::Evidence;
 pub use holds::Holds;

@@ -9,6 +9,7 @@ pub mod clients;
 pub mod command;
 pub mod console;
 mod controller;
+mod crash_states;
 pub mod driver_test;
 mod interrupt;
 pub(crate) mod live;

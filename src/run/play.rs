@@ -234,7 +234,13 @@ impl Run<'_> {
         if played.is_ok() && !*self.stop.borrow() {
             versions::check_upgraded(self, &session).await?;
         }
-        played.and_then(|ending| recorded.map(|()| ending))
+        let ending = played.and_then(|ending| recorded.map(|()| ending))?;
+        // The files of a run that has failed are kept as they are.
+        let is_well = !stage.has_failed && session.given_up().is_none();
+        if self.plan.workload.searches_crash_states() && ending == Ending::Complete && is_well {
+            return self.search_crash_states(&session).await;
+        }
+        Ok(ending)
     }
 
     /// Samples the leader until it is dropped.

@@ -188,6 +188,7 @@ fn closed_loop() -> WorkloadSpec {
         data: Default::default(),
         load: Default::default(),
         await_recovery: false,
+        crash_states: Duration::ZERO,
         network: Default::default(),
         config: Vec::new(),
         sql: None,

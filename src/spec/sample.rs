@@ -82,6 +82,7 @@ pub fn plan(nodes: &[Name]) -> RunSpec {
             data: Default::default(),
             load: Default::default(),
             await_recovery: false,
+            crash_states: Duration::ZERO,
             network: Default::default(),
             config: Vec::new(),
             sql: None,

@@ -1,6 +1,7 @@
 //! What clients do, for how long, under which faults, and what is checked.
 
 pub mod check;
+mod crash_states;
 pub mod data;
 pub mod expect;
 pub(crate) mod isolation;
@@ -79,6 +80,9 @@ pub struct WorkloadSpec {
     /// `await-recovery`: whether each fault phase waits until the cluster has recovered from the last.
     #[serde(default, skip_serializing_if = "is_default")]
     pub await_recovery: bool,
+    /// `crash-states`: for how long the servers are started on the states that a power cut could have left.
+    #[serde(default, skip_serializing_if = "is_default", with = "duration")]
+    pub crash_states: Duration,
     /// The server's options from `config` and `--config`. Those of the target file are not among them.
     #[serde(default, skip_serializing_if = "is_default")]
     pub config: Vec<crate::config::ServerInput>,
@@ -229,7 +233,8 @@ impl WorkloadSpec {
     /// What its faults, triggers and network need before the nodes start.
     pub fn needs(&self) -> Needs {
         let needs = self.faults().filter_map(|fault| Some(fault.kind()?.needs(&fault.options)));
-        let disk = self.triggers().any(|trigger| trigger.event.breakpoint().is_some());
+        let disk = self.searches_crash_states()
+            || self.triggers().any(|trigger| trigger.event.breakpoint().is_some());
         needs.fold(
             Needs { disk, links: !self.network.is_empty(), ..Needs::default() },
             |all, one| Needs {

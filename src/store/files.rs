@@ -47,6 +47,8 @@ run_files! {
     pub(super) const TRIGGERS = "triggers.jsonl";
     /// The calls that the simulated disks saw.
     pub(crate) const CRASH_POINTS = "crash-points.jsonl";
+    /// The search of crash states.
+    pub const CRASH_STATES = "crash-states.json";
     /// The starts and exits of servers.
     pub(super) const PROCESSES = "processes.jsonl";
     /// The recovery probes.

@@ -11,6 +11,7 @@
 pub mod client;
 pub mod command;
 mod crash_points;
+pub mod crash_states;
 pub mod exit_rules;
 pub mod exits;
 mod files;

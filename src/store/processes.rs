@@ -77,7 +77,7 @@ pub struct Fault {
 }
 
 /// An exit that splitbrain did not command, or a restart that failed.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Observed {
     pub node: Name,
     /// The name under `beside`; `None` for the server.

@@ -1,13 +1,13 @@
 //! What the keys of a finished round must still hold in later rounds.
 //!
 //! An entry allows the final value, and whatever the round's indeterminate or concurrent writes could still
-//! make of it.
+//! make of it. [`after_crash`] says the same of the keys at an instant of a run.
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::convergence::DataType::Counter;
-use splitbrain_checkers::history::{Function, History, Name, Operation, Outcome, Value};
+use splitbrain_checkers::history::{Function, History, Name, Operation, Outcome, Time, Value};
 use splitbrain_support::text;
 
 use super::audit::{self, Trail, finish, members, registers, sums};
@@ -81,6 +81,24 @@ pub fn entries(data_type: &'static dyn WorkloadType, history: &History) -> Vec<E
     audit::trails(data_type, history).into_iter().filter_map(entry).collect()
 }
 
+/// What a register must hold after all nodes crashed at `instant`, with the latest write that was acknowledged by then.
+/// `None` if none was. Unless writes `are_ordered` in real time, only a key with a single write has an entry.
+pub fn after_crash<'h>(
+    trail: &Trail<'h>,
+    instant: Time,
+    are_ordered: bool,
+) -> Option<(Entry, &'h Operation)> {
+    let begun =
+        trail.workload.iter().filter(|it| it.outcome != Outcome::Fail && it.invoke <= instant);
+    let writes = Vec::from_iter(begun.filter_map(|it| Some((*it, it.written()?))));
+    let acknowledged = writes.iter().filter(|(write, _)| finish(write) <= instant);
+    let &(latest, value) = acknowledged.max_by_key(|(write, _)| write.invoke)?;
+    let rivals = writes.iter().filter(|(write, _)| finish(write) >= latest.invoke);
+    let others = rivals.map(|it| it.1).filter(|it| *it != value);
+    let expected = Expected::OneOf([value].into_iter().chain(others).cloned().collect());
+    (are_ordered || writes.len() == 1).then(|| (Entry { key: trail.key.clone(), expected }, latest))
+}
+
 fn expected(data_type: &'static dyn WorkloadType, trail: &Trail<'_>) -> Option<Expected> {
     // The round reports such a loss, and the missing write may still arrive.
     if audit::audit(data_type, trail).is_some_and(|it| it.lost > 0 || it.acknowledged == 0) {
@@ -150,7 +168,6 @@ fn sum(counter: &Value) -> Option<i64> {
 #[cfg(test)]
 mod tests {
     use rand::{Rng, SeedableRng};
-    use splitbrain_checkers::history::Time;
     use splitbrain_checkers::notation;
 
     use super::*;
@@ -226,6 +243,52 @@ mod tests {
             }
         }
         assert!(rejected > 1000, "{rejected}");
+    }
+
+    /// The oracle tries every order of the acknowledged writes and of any of the pending ones.
+    #[test]
+    fn a_crash_may_leave_the_last_write_of_any_order_that_respects_real_time() {
+        fn last_values(
+            open: &[&Operation],
+            instant: Time,
+            last: Option<&Value>,
+        ) -> BTreeSet<Value> {
+            let is_complete = open.iter().all(|it| finish(it) > instant);
+            let mut values = BTreeSet::from_iter(last.filter(|_| is_complete).cloned());
+            for (position, next) in open.iter().enumerate() {
+                if open.iter().all(|it| finish(it) >= next.invoke) {
+                    let rest = [&open[..position], &open[position + 1..]].concat();
+                    values.extend(last_values(&rest, instant, next.written()));
+                }
+            }
+            values
+        }
+        let mut entries = 0;
+        for seed in 0..500 {
+            let mut random = rand_chacha::ChaCha8Rng::seed_from_u64(seed);
+            let mut line = |value| {
+                let (from, outcome) = (random.random_range(0..20), random.random_range(0..5));
+                let outcome = ["info", "fail", "", "", ""][outcome];
+                let to = from + random.random_range(1..8);
+                format!("{value} write {value} {from}..{to} {outcome}\n")
+            };
+            let lines = String::from_iter((1..=5).map(&mut line));
+            let history = notation::history(&lines);
+            let workload = Vec::from_iter(&history.operations);
+            let instant = workload[random.random_range(0..5)].invoke;
+            let mut begun = workload.clone();
+            begun.retain(|it| it.outcome != Outcome::Fail && it.invoke <= instant);
+            let trail = Trail { key: "k".into(), workload, finals: Vec::new() };
+            let Some((entry, _)) = after_crash(&trail, instant, true) else {
+                assert!(begun.iter().all(|it| finish(it) > instant), "{lines}");
+                continue;
+            };
+            let Expected::OneOf(values) = entry.expected else { panic!("{lines}") };
+            assert_eq!(BTreeSet::from_iter(values), last_values(&begun, instant, None), "{lines}");
+            assert_eq!(after_crash(&trail, instant, false).is_some(), begun.len() == 1, "{lines}");
+            entries += 1;
+        }
+        assert!(entries > 100, "{entries}");
     }
 
     #[test]

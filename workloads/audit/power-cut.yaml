@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../schema.json
 # Cuts the power to all nodes at once. Finds writes that were acknowledged
-# before they were synced to disk.
+# before they were synced to disk. Then it starts the servers on the states
+# that a power cut at other file system calls could have left.
 
 type: register
 adapt: audit
@@ -18,4 +19,5 @@ phases:
   - healthy: 2s
   - settle: 30s
 
+crash-states: 15s
 check: [linearizable, convergent, durable]

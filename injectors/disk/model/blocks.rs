@@ -12,7 +12,7 @@ pub const ZEROS: [u8; BLOCK as usize] = [0; _];
 pub type Block = Option<Arc<[u8; BLOCK as usize]>>;
 
 /// The newest contents of a file, as far as they are needed.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Cached {
     pub length: u64,
     /// By number.

@@ -7,7 +7,7 @@ use super::Inode;
 use super::blocks::{BLOCK, Block, Cached, ZEROS, blocks_of};
 use super::journal::{Journal, Record};
 use super::pending::{Pending, Update};
-use crate::disk::loss::{FileSystem, Survivors};
+use crate::disk::loss::{Damage, FileSystem, Lost, LostFile, Survival, Undone, UndoneChange};
 
 /// The unit that a disk writes atomically.
 const SECTOR: usize = 512;
@@ -56,13 +56,13 @@ impl CrashState {
         own: &Journal,
         other: &Journal,
         cache: &BTreeMap<Inode, Cached>,
-        survivors: Survivors,
+        survival: Survival,
     ) -> CrashState {
-        let prefix = Prefix::of(own, survivors.prefix(own.records.len()));
+        let prefix = Prefix::of(own, survival.prefix(own.records.len()));
         let mut files = BTreeMap::new();
         for (number, (inode, pending)) in (0..).zip(&prefix.files) {
             let freed_from = prefix.freed.get(inode).copied().unwrap_or(u64::MAX);
-            let survives = |sector| survivors.include(number, sector);
+            let survives = |sector| survival.include(number, sector);
             let (length, blocks) =
                 torn(pending, &cache[inode], prefix.position, freed_from, survives);
             files.insert(*inode, FileState::of(pending, &cache[inode], length, blocks));
@@ -76,6 +76,33 @@ impl CrashState {
     /// Whether it lacks something that the other file system keeps.
     pub fn loses_more(&self) -> bool {
         self.entries < self.other_entries || self.files.values().any(|it| it.is_exclusive)
+    }
+
+    /// `undone` are the changes of entries that it lacks, the newest first.
+    pub fn damage(&self, mut paths: BTreeMap<Inode, String>, undone: Vec<UndoneChange>) -> Damage {
+        let only_on = |is_exclusive: bool| is_exclusive.then_some(self.system);
+        let mut lost = Lost { entries: undone.len() as u64, ..Lost::default() };
+        let mut files = Vec::new();
+        for (inode, file) in &self.files {
+            lost.sectors += file.lost_sectors;
+            lost.survived += file.survived_sectors;
+            if file.lost_sectors > 0 {
+                lost.files += 1;
+                files.extend(paths.remove(inode).map(|path| LostFile {
+                    path,
+                    bytes: file.lost_bytes,
+                    renamed: None,
+                    only_on: only_on(file.is_exclusive),
+                    ends_in_zeros: file.ends_in_zeros,
+                }));
+            }
+        }
+        let numbers = (self.entries..self.entries + lost.entries).rev();
+        let undone = numbers.zip(undone).map(|(number, change)| Undone {
+            change,
+            only_on: only_on(number < self.other_entries),
+        });
+        Damage { lost, files, undone: undone.collect(), ..Damage::default() }
     }
 
     fn compare_with(&mut self, other: &Journal, cache: &BTreeMap<Inode, Cached>) {

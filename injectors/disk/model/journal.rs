@@ -48,12 +48,12 @@ impl Journal {
     }
 
     /// Returns the files of which more may be durable now.
-    pub fn apply(&mut self, change: &Change<'_>, cache: &Cache) -> Vec<Inode> {
+    pub fn apply(&mut self, change: &Change, cache: &Cache) -> Vec<Inode> {
         let position = self.committed + self.records.len() as u64;
         match *change {
             Change::Found { .. } => {}
             Change::Entries(ref entries) => self.change_entries(entries, cache),
-            Change::Write { inode, offset, data, allocates, .. } => {
+            Change::Write { inode, offset, ref data, allocates, .. } => {
                 let bytes = offset..offset + data.len() as u64;
                 self.change(inode, cache, |it, file| it.write(file, bytes, allocates, position));
             }

@@ -10,19 +10,19 @@ mod pending;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::Arc;
 
-pub use blocks::{BLOCK, Block, blocks_of};
-pub use crash::{CrashState, FileState};
+pub use blocks::{BLOCK, Block, Cached, blocks_of};
+pub use crash::CrashState;
 
-use super::loss::{FileSystem, Survivors};
-use blocks::Cached;
+use super::loss::{FileSystem, Survival};
 use journal::Journal;
 
 pub type Inode = u64;
 
 /// A call that has taken effect, or something that the model must know before one.
-#[derive(Debug)]
-pub enum Change<'a> {
+#[derive(Debug, Clone)]
+pub enum Change {
     /// The contents of blocks that are about to change. A block that was never found is a hole.
     Found {
         inode: Inode,
@@ -35,7 +35,7 @@ pub enum Change<'a> {
     Write {
         inode: Inode,
         offset: u64,
-        data: &'a [u8],
+        data: Arc<[u8]>,
         allocates: bool,
         writer: u64,
     },
@@ -69,7 +69,7 @@ pub enum Change<'a> {
 }
 
 /// One change of directory entries.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Entries {
     /// The directories, and the files whose names or link counts change.
     pub touched: Vec<Inode>,
@@ -102,7 +102,7 @@ impl Default for Model {
 
 impl Model {
     /// Returns the files that it no longer tracks.
-    pub fn apply(&mut self, change: Change<'_>) -> Vec<Inode> {
+    pub fn apply(&mut self, change: Change) -> Vec<Inode> {
         // The journals see the contents from before the change.
         let mut cleaned = self.ext4.apply(&change, &self.cache);
         cleaned.extend(self.xfs.apply(&change, &self.cache));
@@ -115,7 +115,7 @@ impl Model {
                     .extend(blocks);
             }
             Change::Write { inode, offset, data, writer, .. } => {
-                self.cached(inode).write(offset, data, writer);
+                self.cached(inode).write(offset, &data, writer);
             }
             Change::SetLength { inode, length } => self.cached(inode).set_length(length),
             Change::Allocate { inode, bytes, zeroes, extends } => {
@@ -174,14 +174,15 @@ impl Model {
         }
     }
 
-    /// Unless `survivors` names a file system, it is that of XFS if ext4 cannot lose as much, and otherwise that of
+    /// Unless `survival` names a file system, it is that of XFS if ext4 cannot lose as much, and otherwise that of
     /// ext4.
-    pub fn after_power_cut(&self, survivors: Survivors) -> CrashState {
+    pub fn after_power_cut(&self, survival: impl Into<Survival>) -> CrashState {
+        let survival = survival.into();
         let on = |system| {
             let (own, other) = self.journals(system);
-            CrashState::of(own, other, &self.cache, survivors)
+            CrashState::of(own, other, &self.cache, survival)
         };
-        match survivors.file_system {
+        match survival.file_system {
             Some(system) => on(system),
             None => Some(on(FileSystem::Xfs))
                 .filter(CrashState::loses_more)

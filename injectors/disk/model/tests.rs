@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::*;
+use crate::disk::Survivors;
 use FileSystem::{Ext4, Xfs};
 
 const FILE: Inode = 1;
@@ -23,7 +24,7 @@ fn with_file(length: u64) -> Model {
 
 fn write(model: &mut Model, bytes: Range<u64>, byte: u8) {
     let allocates = blocks_of(bytes.clone()).any(|it| !model.knows(FILE, it));
-    let data = &vec![byte; (bytes.end - bytes.start) as usize];
+    let data = vec![byte; (bytes.end - bytes.start) as usize].into();
     model.apply(Change::Write { inode: FILE, offset: bytes.start, data, allocates, writer: 0 });
 }
 

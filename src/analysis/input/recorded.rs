@@ -14,7 +14,7 @@ use splitbrain_spec::config::recorded::RecordedSettings;
 use splitbrain_store::CLIENT;
 use splitbrain_store::client::ClientRecord;
 use splitbrain_store::{
-    ADJUSTED_OPTIONS, Ending, OUTSIDE_FILES, PURPOSE, RunFolder, RunRecord, SETTINGS,
+    ADJUSTED_OPTIONS, CRASH_STATES, Ending, OUTSIDE_FILES, PURPOSE, RunFolder, RunRecord, SETTINGS,
     UNCONFIRMED_OPTIONS,
 };
 use splitbrain_support::memory::{Headroom, headroom};
@@ -39,6 +39,8 @@ pub struct Recorded {
     pub process_facts: Vec<splitbrain_store::processes::Fact>,
     pub triggers: Vec<TriggerRecord>,
     pub crash_points: Vec<splitbrain_store::CrashPoint>,
+    /// `None` unless the run began a search of crash states.
+    pub crash_search: Option<splitbrain_store::crash_states::CrashSearch>,
     pub links: Vec<LinkEvent>,
     pub topology: Topology,
     pub outside_files: splitbrain_sandbox::outside::OutsideRecord,
@@ -108,6 +110,7 @@ pub fn read(folder: &RunFolder, mut plan: RunSpec) -> anyhow::Result<Recorded> {
         process_facts: folder.process_facts().context("processes.jsonl")?,
         triggers: folder.triggers().context("triggers.jsonl")?,
         crash_points: folder.crash_points().context("crash-points.jsonl")?,
+        crash_search: folder.read_json_or_default(CRASH_STATES).context(CRASH_STATES)?,
         links: folder.lines_at(&folder.links()).context("links.jsonl")?,
         topology,
         outside_files: folder.read_json_or_default(OUTSIDE_FILES).context(OUTSIDE_FILES)?,

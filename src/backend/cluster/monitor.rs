@@ -43,6 +43,8 @@ struct State {
     has_hung_restart: bool,
     /// The crashes after which the node was restarted. `None` if every crash ends the run.
     restarted: Option<Vec<(Name, Time)>>,
+    /// See [`Monitor::collect_exits`].
+    collected: Option<Vec<Observed>>,
     write_error: Option<io::Error>,
 }
 
@@ -81,6 +83,10 @@ impl Monitor {
 
     pub fn exited(&self, mut exit: Observed) -> Reaction {
         let mut state = self.state();
+        if let Some(collected) = &mut state.collected {
+            collected.push(exit);
+            return Reaction::Restart;
+        }
         state.has_hung_restart |= matches!(exit.status, ExitStatus::NotReady { .. });
         let log = LogFile { process: exit.process.clone(), ..LogFile::of(&exit.node, Vec::new()) };
         let start = state.log_starts.get(&log.path()).copied().unwrap_or(0);
@@ -103,6 +109,17 @@ impl Monitor {
     /// The run is over. Later exits follow from the teardown.
     pub fn close(&self) {
         self.state().close();
+    }
+
+    /// Closes the record. Every later exit is followed by a restart, and kept for [`take_exits`](Self::take_exits).
+    pub fn collect_exits(&self) {
+        let mut state = self.state();
+        state.close();
+        state.collected = Some(Vec::new());
+    }
+
+    pub fn take_exits(&self) -> Vec<Observed> {
+        self.state().collected.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
     /// Closes the record and writes `exits.json`. Fails also if a fact could not be written.

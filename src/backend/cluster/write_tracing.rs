@@ -18,7 +18,8 @@ impl WriteTracing {
     /// Call before any node starts.
     pub fn start(plan: &RunSpec, network: &mut Network) -> io::Result<WriteTracing> {
         let (target, files) = (&plan.target, network.outside_files());
-        let has_power_cut = plan.workload.faults().any(|it| it.fault == POWER_CUT.name);
+        let has_power_cut = plan.workload.searches_crash_states()
+            || plan.workload.faults().any(|it| it.fault == POWER_CUT.name);
         // Tracing slows a server. In a partition, shared files show as data that crossed it.
         let may_share = target.folder.is_some()
             && plan.workload.ends_nodes()

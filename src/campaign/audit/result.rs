@@ -80,6 +80,7 @@ pub struct Unsupported {
 #[serde(rename_all = "kebab-case")]
 pub enum Anomaly {
     LostWrites,
+    CrashState,
     StaleReads,
     /// A violation of linearizability without a provably stale read.
     NotLinearizable,
@@ -97,6 +98,7 @@ impl Anomaly {
     pub fn as_str(self) -> &'static str {
         match self {
             Anomaly::LostWrites => "lost writes",
+            Anomaly::CrashState => "a failed crash state",
             Anomaly::StaleReads => "stale reads",
             Anomaly::NotLinearizable => "not linearizable",
             Anomaly::InvariantViolated => "a violated invariant",
@@ -473,6 +475,7 @@ fn anomaly(data: &RunData, reason: &Reason) -> Anomaly {
             Anomaly::NoRecovery
         }
         Some(Role::Server(ServerFailure::LoggedError)) => Anomaly::LoggedError,
+        Some(Role::Server(ServerFailure::CrashState)) => Anomaly::CrashState,
         Some(Role::Model(ModelKind::Linearizability)) => match staleness {
             Some(reads) if reads.stale > 0 => Anomaly::StaleReads,
             _ => Anomaly::NotLinearizable,

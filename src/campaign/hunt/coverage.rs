@@ -13,6 +13,7 @@ use splitbrain_checkers::partition::Proof;
 use splitbrain_faults::{Edge, TriggerEvent};
 use splitbrain_spec::{Check, Note, NoteTally};
 use splitbrain_store::CrashPoint;
+use splitbrain_store::crash_states::Point;
 use splitbrain_store::node_logs::pattern;
 
 use super::reach::{Reach, add_counts, missed};
@@ -51,6 +52,8 @@ pub struct Coverage {
     crashed_at: BTreeSet<String>,
     /// As `crashed_at`, each after its side: `before rename state`.
     crashed_at_sides: BTreeSet<String>,
+    /// The crash states that were tested, and all that were built.
+    crash_states: (usize, usize),
     settings: BTreeMap<String, BTreeSet<String>>,
     /// The settings that the hunt draws.
     stress: BTreeSet<String>,
@@ -117,10 +120,25 @@ impl Coverage {
         let fired = run.triggers.iter().filter(|it| it.edge == Edge::When && it.fired.is_some());
         for record in fired {
             if let TriggerEvent::File { pattern, call, at, .. } = &record.trigger.event {
-                self.crashed_at_sides.insert(format!("{at} {call} {pattern}"));
-                self.crashed_at.insert(format!("{call} {pattern}"));
+                self.add_crash(&Point { file: pattern.clone(), call: *call, at: *at });
             }
         }
+        if let Some(search) = &run.crash_search {
+            self.crash_points
+                .extend(search.points.iter().map(|it| format!("{} {}", it.call, it.file)));
+            search.tested_points.iter().for_each(|it| self.add_crash(it));
+            self.add_states((search.tested_states, search.states));
+        }
+    }
+
+    fn add_crash(&mut self, Point { file, call, at }: &Point) {
+        self.crashed_at_sides.insert(format!("{at} {call} {file}"));
+        self.crashed_at.insert(format!("{call} {file}"));
+    }
+
+    fn add_states(&mut self, (tested, built): (usize, usize)) {
+        self.crash_states.0 += tested;
+        self.crash_states.1 += built;
     }
 
     /// Adds the load and the checks of one workload.
@@ -233,6 +251,7 @@ impl Coverage {
         self.crash_points.extend(other.crash_points);
         self.crashed_at.extend(other.crashed_at);
         self.crashed_at_sides.extend(other.crashed_at_sides);
+        self.add_states(other.crash_states);
         self.stress.extend(other.stress);
         self.rates.extend(other.rates);
         self.keys.extend(other.keys);

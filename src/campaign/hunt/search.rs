@@ -280,7 +280,10 @@ impl Search<'_> {
         let (is_complete, was_overloaded) =
             (summary.incomplete.is_none(), was_overloaded(&summary, run));
         self.coverage.add_time(took, episode_time(run));
-        self.measured.add_times(run, took, is_complete);
+        // The search of crash states is no overhead of other runs.
+        if run.crash_search.is_none() {
+            self.measured.add_times(run, took, is_complete);
+        }
         if was_overloaded {
             self.measured.forget_rate();
         } else if searches_rate {
@@ -382,7 +385,7 @@ impl Search<'_> {
         }
         let (plan, stress) = match &mut self.explorer {
             Some(explorer) => {
-                let case = explorer.draw(seed, &self.measured).map_err(RunError::new)?;
+                let case = explorer.next(seed, &self.measured, left).map_err(RunError::new)?;
                 let mut plan = self.clusters.plan(&case, "drawn", seed).map_err(RunError::new)?;
                 let left = if number == 0 { left.max(FIRST_RUN) } else { left };
                 plan.decisions.time_limit = Some(self.measured.time_limit(left));

@@ -5,6 +5,7 @@ mod alternatives;
 mod changes;
 mod command;
 pub mod control;
+mod crash_states;
 mod extension;
 mod files;
 mod input;
@@ -140,7 +141,12 @@ pub(crate) fn load_for(
     purpose: Purpose,
 ) -> Result<RunSpec, Mistakes> {
     load_each(request, registry, &purpose, &planner::Cache::default())
-        .and_then(|all| soak::apply(join::join(&all)))
+        .and_then(|all| complete(&all))
+}
+
+/// Joins the plans of the workloads, and applies what concerns the whole run.
+fn complete(all: &[Loaded]) -> Result<RunSpec, Mistakes> {
+    crash_states::apply(join::join(all)).and_then(soak::apply)
 }
 
 /// Plans each workload of the file as if it were the only one.
@@ -187,6 +193,8 @@ fn load_one(
         Some(workload) => {
             if is_session {
                 crate::workload::fault_flag::ensure_fault_phase(&mut workload.value);
+                // A session has no last phase.
+                workload.value.workload.crash_states = Default::default();
             }
             let fault_flags = adapt::adapt(&context, &mut workload.value, &configured.cluster);
             let recipe = inputs.recipe.as_ref().map(|read| &read.value.1);

@@ -40,8 +40,7 @@ impl Planner {
 
     /// The plan that `splitbrain run` makes for the request.
     pub fn plan(&self, request: &RunRequest) -> Result<RunSpec, Mistakes> {
-        self.load(request, Purpose::Run(self.command.clone()))
-            .and_then(|all| super::soak::apply(join(&all)))
+        self.load(request, Purpose::Run(self.command.clone())).and_then(|all| super::complete(&all))
     }
 
     /// The same with a generated workload, as if a file had all its fields. The request only names it.

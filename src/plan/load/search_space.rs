@@ -42,6 +42,8 @@ pub struct SearchSpace {
     pub excluded: BTreeMap<String, String>,
     /// The file patterns whose truncation on one node the recipe claims to survive.
     pub truncatable: Vec<String>,
+    /// The workload's `crash-states`, which only the runs that search them get.
+    pub crash_states: Duration,
     cluster: Cluster,
     max_value_size: Option<usize>,
     /// The space of each workload, if there are several.
@@ -115,6 +117,7 @@ impl Loaded {
         if workload.clients == 0 {
             workload.checks.clear();
         }
+        let crash_states = std::mem::take(&mut workload.crash_states);
         let is_attached = plan.target.is_attached();
         // The default load of commands is already as much as they allow.
         let has_shell = workload.shell.is_some();
@@ -152,6 +155,7 @@ impl Loaded {
             declares_stress: !recipe.hunt.stress.is_empty(),
             excluded,
             truncatable,
+            crash_states,
             cluster,
             max_value_size,
             members,

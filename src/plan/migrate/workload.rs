@@ -83,6 +83,7 @@ impl Workload {
             tolerance: take(&mut extras.tolerance),
             data: extras.data,
             await_recovery: extras.await_recovery,
+            crash_states: Duration::ZERO,
             config: take(&mut extras.options),
             sql: extras.sql.take(),
             shell: extras.shell.take(),

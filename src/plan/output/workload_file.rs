@@ -54,7 +54,8 @@ pub fn workload_yaml(
     set: &[String],
     about: &str,
 ) -> String {
-    let WorkloadSpec { config, phases, network, await_recovery, members, .. } = workload;
+    let WorkloadSpec { config, phases, network, await_recovery, crash_states, members, .. } =
+        workload;
     let mut text: String = about.lines().map(|line| format!("# {line}\n")).collect();
     text += &format!("\n{}", target_fields(target, set));
     if !config.is_empty() {
@@ -73,6 +74,10 @@ pub fn workload_yaml(
     }
     if *await_recovery {
         options += "await-recovery: true\n";
+    }
+    if !crash_states.is_zero() {
+        options +=
+            &format!("crash-states: {}\n", splitbrain_support::duration::format(*crash_states));
     }
     if members.is_empty() {
         let [load, checks, sql] = client_fields(workload);
@@ -130,6 +135,7 @@ fn client_fields(workload: &WorkloadSpec) -> [String; 3] {
         tolerance,
         data,
         await_recovery: _,
+        crash_states: _,
         config: _,
         sql: _,
         shell,

@@ -71,11 +71,13 @@ const DEFAULT_CLIENTS: (usize, f64) = (5, 20.0);
 /// The value of `writes-per-key` that retires keys around each fault.
 pub const AUTO: &str = "auto";
 
+pub const CRASH_STATES: &str = "crash-states";
+
 /// The fields that are only for people.
 pub const LABELS: [&str; 2] = ["name", "description"];
 
 /// The fields with an example of each.
-pub const FIELDS: [Field; 47] = [
+pub const FIELDS: [Field; 48] = [
     ("type", "register", Shape::Word(|| workload::all().map(|data_type| data_type.name).collect())),
     operations::FIELD,
     ("keys", "10", Shape::Count),
@@ -97,6 +99,7 @@ pub const FIELDS: [Field; 47] = [
         Shape::List(&Shape::Part("phase")),
     ),
     ("await-recovery", "true", Shape::Boolean),
+    (CRASH_STATES, "60s", Shape::Text),
     network::FIELD,
     regions::FIELD,
     ("nodes", "5", Shape::Count),
@@ -197,6 +200,7 @@ impl Draft {
                 data: Default::default(),
                 load: Default::default(),
                 await_recovery: false,
+                crash_states: Duration::ZERO,
                 network: Default::default(),
                 config: Vec::new(),
                 sql: None,
@@ -425,6 +429,10 @@ fn numbers(reader: &Reader, fields: &Fields, draft: &mut Draft) {
         if let Some(hold) = reader.duration(&entry.value, "hold", "3s") {
             draft.workload.hold = hold;
         }
+    }
+    if let Some(entry) = fields.get(CRASH_STATES) {
+        let time = reader.duration(&entry.value, CRASH_STATES, fields.example(CRASH_STATES));
+        draft.workload.crash_states = time.unwrap_or_default();
     }
     if let Some(entry) = fields.get("timeout") {
         draft.put(Subject::Timeout, &entry.value.bytes);

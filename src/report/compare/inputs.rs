@@ -219,6 +219,7 @@ impl Inputs {
             expect,
             data,
             await_recovery,
+            crash_states,
             network,
             // The target has them, with those of its own file.
             config: _,
@@ -260,6 +261,8 @@ impl Inputs {
         sql.iter().chain(shell.iter().map(|it| &it.script)).for_each(|it| self.add_script(it));
         self.add(Source::Workload, "network", (!network.is_empty()).then(|| network.to_string()));
         self.add(Source::Workload, "await-recovery", await_recovery.then_some(true));
+        let search = workload.searches_crash_states().then(|| duration::format(*crash_states));
+        self.add(Source::Workload, "crash-states", search);
     }
 
     /// Without the file's name and line numbers.

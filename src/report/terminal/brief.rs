@@ -5,7 +5,7 @@ use std::time::Duration;
 use splitbrain_analysis::cluster::Succession;
 use splitbrain_analysis::explain::story::EventKind;
 use splitbrain_analysis::input::messages::without_linearizability;
-use splitbrain_analysis::{Role, RunData, Source, Status};
+use splitbrain_analysis::{Role, RunData, ServerFailure, Source, Status};
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::verdict::Kind;
 use splitbrain_faults::fault_names::isolates;
@@ -63,7 +63,7 @@ pub(crate) fn story(data: &RunData, screen: Screen) -> Option<Vec<String>> {
     // The headline states a server's failure or a timeout, so its step gives the evidence.
     let exit = data.diagnosis.command.as_ref().and_then(|it| it.ended());
     let has_timed_out = exit.is_some_and(|it| matches!(it.status, CommandStatus::TimedOut));
-    let result = data.result_named(check).filter(|it| {
+    let result = data.result_named(check).filter(|it| it.crash_state.is_none()).filter(|it| {
         matches!(
             (it.role(), has_timed_out),
             (Role::Server(_) | Role::Client(_), _) | (Role::Command, true)
@@ -160,6 +160,8 @@ pub(crate) fn check_rows(
     for row in &overview.checks {
         let result = data.result_named(&row.name);
         let is_relevant = match (row.state, result.map(|it| it.role())) {
+            // Its row has the coverage.
+            (State::Valid, Some(Role::Server(ServerFailure::CrashState))) => status == Status::Pass,
             (State::NotExercised, _) | (State::Valid, Some(Role::Server(_))) => continue,
             (State::Valid, Some(Role::Availability)) if data.outcome.cap.is_some() => continue,
             // No other line has the loss window.

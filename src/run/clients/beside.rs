@@ -205,6 +205,9 @@ impl Beside {
                 Command::Contents(keys, reply) => {
                     let _ = reply.send(self.contents(keys).await);
                 }
+                Command::Exchange(driver, requests, reply) => {
+                    let _ = reply.send(self.exchange(&driver, &requests).await);
+                }
                 Command::Ask(requests, reply) => {
                     let _ = reply.send(self.ask_each(requests).await);
                 }

@@ -99,6 +99,7 @@ mod tests {
             data: Default::default(),
             load: Default::default(),
             await_recovery: false,
+            crash_states: Duration::ZERO,
             network: Default::default(),
             config: Vec::new(),
             sql: None,

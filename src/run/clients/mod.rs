@@ -50,7 +50,7 @@ use futures::future::BoxFuture;
 use splitbrain_checkers::history::{Function, Name, Operation, Value};
 use splitbrain_drivers::Patience;
 use splitbrain_faults::Pausable;
-use splitbrain_targets::driver::{Node, Request};
+use splitbrain_targets::driver::{Driver, Node, Request};
 use splitbrain_workload::final_reads::SettleClient;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
@@ -112,6 +112,8 @@ enum Command {
     Probe(Vec<Probe>, oneshot::Sender<Vec<Result<(), String>>>),
     /// Read these objects, unrecorded.
     Contents(Vec<Name>, oneshot::Sender<Vec<Result<Value, String>>>),
+    /// Send these through this driver, unrecorded.
+    Exchange(Arc<dyn Driver>, Vec<Request>, oneshot::Sender<Vec<Result<Value, String>>>),
     /// Send and record these requests.
     Ask(Vec<Request>, oneshot::Sender<Vec<Operation>>),
     /// Await this in the clients' network namespace.
@@ -229,6 +231,17 @@ impl NodeClients {
     /// Reads each object without recording it. The result is empty if the clients are gone.
     pub(super) async fn contents(&self, keys: Vec<Name>) -> Vec<Result<Value, String>> {
         self.call(|reply| Command::Contents(keys, reply)).await.unwrap_or_default()
+    }
+
+    /// Sends the requests on new connections, without recording them. Returns the responses in their order.
+    pub(super) async fn exchange(
+        &self,
+        driver: &Arc<dyn Driver>,
+        requests: Vec<Request>,
+    ) -> Vec<Result<Value, String>> {
+        let count = requests.len();
+        let responses = self.call(|reply| Command::Exchange(Arc::clone(driver), requests, reply));
+        responses.await.unwrap_or_else(|error| vec![Err(error); count])
     }
 
     /// Awaits `work` on the clients' thread, so that the processes that it starts are in their network.

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use futures::future::join_all;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use splitbrain_checkers::availability::Class;
@@ -77,6 +78,32 @@ impl Beside {
                 }
             }
         }
+    }
+
+    /// Each of the workload's clients sends a share of the requests. After a failure, the rest of its share gets the
+    /// same error, because a node that hangs would delay each by its timeout.
+    pub(super) async fn exchange(
+        &self,
+        driver: &Arc<dyn Driver>,
+        requests: &[Request],
+    ) -> Vec<Result<Value, String>> {
+        self.idle.borrow_mut().clear();
+        let send_share = async |share: &[Request]| {
+            let (mut connection, mut responses) = (self.connection(Arc::clone(driver)), Vec::new());
+            for request in share {
+                let response = connection.send(request).await;
+                match response.map_err(|error| self.shared.recorder.mask_error(&error)) {
+                    Err(error) if Response::from_tag(&error) != Response::NotHeld => {
+                        responses.resize(share.len(), Err(error));
+                        break;
+                    }
+                    response => responses.push(response),
+                }
+            }
+            responses
+        };
+        let share = requests.len().div_ceil(self.shared.workload.clients.max(1)).max(1);
+        join_all(requests.chunks(share).map(send_share)).await.concat()
     }
 
     /// The driver for the workload's requests, or its equivalent on a `separate` one.

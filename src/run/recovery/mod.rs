@@ -17,7 +17,7 @@ use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
 use futures::future::join_all;
-use separate::Separate;
+pub(crate) use separate::Separate;
 use splitbrain_analysis::measure::recovery::{Goal, STEADY, Standing};
 use splitbrain_checkers::availability::Class;
 use splitbrain_checkers::history::{Function, Name, Time};

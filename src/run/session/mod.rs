@@ -30,7 +30,7 @@ use splitbrain_faults::kinds::admin::{AdminContext, Operator};
 use splitbrain_faults::kinds::partition::{ActivePartitions, Change};
 use splitbrain_faults::{
     Effect, Fault, FaultContext, FaultId, FaultRecord, FaultSpec, FileEvent, Holds, NodeState,
-    Ongoing, Resolved, Roles, Spelling, StillDown, Topology, TriggerEvent,
+    Ongoing, Resolved, Roles, Servers, Spelling, StillDown, Topology, TriggerEvent,
 };
 use splitbrain_spec::{Clients, RunSpec};
 use splitbrain_store::processes::{Event, ExitStatus, Observed};
@@ -170,6 +170,11 @@ impl Session {
         let id = self.inject(spec, roles, 0).await?;
         self.requested.borrow_mut().insert(id);
         Ok(id)
+    }
+
+    /// All nodes, for restarts that are no faults of the history. Call when no fault is in effect.
+    pub(super) fn servers(&self) -> Servers {
+        self.holds.servers(FaultId::default())
     }
 
     /// Whether any fault was injected on request.

@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use connection::Connection;
 use nix::libc;
@@ -22,7 +23,8 @@ use splitbrain_checkers::history::Name;
 #[cfg(doc)]
 use splitbrain_injectors::disk::Disk;
 use splitbrain_injectors::disk::{
-    Breakpoint, CallCounts, CallSet, Damage, FailedCall, Flip, Lost, Survivors, Trouble, Truncation,
+    Breakpoint, CallCounts, CallSet, Damage, FailedCall, Flip, Lost, Recording, Survival,
+    Survivors, Trouble, Truncation,
 };
 use tokio::process::{Child, Command};
 use tokio::runtime::Handle;
@@ -270,6 +272,40 @@ impl NodeDisk {
     /// See [`Disk::never_synced`].
     pub async fn never_synced(&self) -> io::Result<CallSet> {
         self.ask(DiskRequest::NeverSynced).await
+    }
+
+    /// See [`Disk::start_record`].
+    pub async fn start_record(&self) -> io::Result<()> {
+        self.ask(DiskRequest::StartRecord).await
+    }
+
+    /// See [`Disk::end_record`].
+    pub async fn end_record(&self) -> io::Result<Recording> {
+        self.ask(DiskRequest::EndRecord).await
+    }
+
+    /// See [`Disk::crash_state_digests`].
+    pub async fn crash_state_digests(&self, cuts: &[(Duration, Survival)]) -> io::Result<Vec<u64>> {
+        let cuts = cuts.iter().map(|(time, survival)| (*time, self.own(*survival)));
+        self.ask(DiskRequest::CrashStateDigests(cuts.collect())).await
+    }
+
+    /// See [`Disk::enter_crash_state`].
+    pub async fn enter_crash_state(
+        &self,
+        time: Duration,
+        survival: Survival,
+    ) -> io::Result<Damage> {
+        self.ask(DiskRequest::EnterCrashState(time, self.own(survival))).await
+    }
+
+    /// See [`Disk::leave_crash_states`].
+    pub async fn leave_crash_states(&self) -> io::Result<()> {
+        self.ask(DiskRequest::LeaveCrashStates).await
+    }
+
+    fn own(&self, survival: Survival) -> Survival {
+        Survival { seed: survival.seed.wrapping_add(self.number), ..survival }
     }
 
     /// See [`Disk::arm`]. Also returns a future that resolves to the matching path at the hit.

@@ -1,10 +1,11 @@
 //! The JSON lines between the controller and the process that serves a disk.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use splitbrain_injectors::disk::{Breakpoint, Survivors, Trouble};
+use splitbrain_injectors::disk::{Breakpoint, Survival, Survivors, Trouble};
 
 /// A line of the server's input is a number and a request.
 #[derive(Debug, Serialize, Deserialize)]
@@ -30,6 +31,11 @@ pub enum DiskRequest {
     TakeFailedCalls,
     NeverSynced,
     IgnoreCalls(bool),
+    StartRecord,
+    EndRecord,
+    CrashStateDigests(Vec<(Duration, Survival)>),
+    EnterCrashState(Duration, Survival),
+    LeaveCrashStates,
 }
 
 /// Executed in order, without waiting for any [`DiskRequest`]. The controller numbers the breakpoints.

@@ -101,6 +101,13 @@ fn execute(disk: &Disk, request: DiskRequest) -> io::Result<Value> {
         DiskRequest::TakeFailedCalls => return Ok(serde_json::to_value(disk.take_failed_calls())?),
         DiskRequest::NeverSynced => return Ok(serde_json::to_value(disk.never_synced())?),
         DiskRequest::IgnoreCalls(is_ignoring) => disk.ignore_calls(is_ignoring),
+        DiskRequest::StartRecord => disk.start_record()?,
+        DiskRequest::EndRecord => return Ok(serde_json::to_value(disk.end_record()?)?),
+        DiskRequest::CrashStateDigests(cuts) => return Ok(disk.crash_state_digests(&cuts)?.into()),
+        DiskRequest::EnterCrashState(time, survival) => {
+            return Ok(serde_json::to_value(disk.enter_crash_state(time, survival)?)?);
+        }
+        DiskRequest::LeaveCrashStates => disk.leave_crash_states()?,
     }
     Ok(Value::Null)
 }

@@ -53,7 +53,7 @@ fn expected(plan: &RunSpec) -> Duration {
     for phase in cap_phases(phases).into_iter().map(|number| &phases[number]) {
         total += needed.min(phase.longest()).saturating_sub(phase.length());
     }
-    total + usual_repair(plan)
+    total + usual_repair(plan) + plan.workload.crash_states
 }
 
 /// The target's `repair-time` is a limit, so the final reads wait for about half of what the phases leave of it.
@@ -92,7 +92,15 @@ fn maximum(plan: &RunSpec) -> Duration {
             PhaseSpec::Settle { .. } => {}
         }
     }
-    total + command(plan) + ending(plan)
+    total + command(plan) + ending(plan) + crash_states(plan)
+}
+
+/// The first probes and the last state, which has two restarts, can each wait for a write and for reads.
+fn crash_states(plan: &RunSpec) -> Duration {
+    match plan.workload.searches_crash_states() {
+        true => plan.workload.crash_states + OVERHEAD + 6 * plan.recovery_deadline(),
+        false => Duration::ZERO,
+    }
 }
 
 fn longest_fault_phase(plan: &RunSpec, phase: &PhaseSpec) -> Duration {

@@ -117,8 +117,9 @@ impl<'de> Deserialize<'de> for Check {
 }
 
 /// The checks that no workload has to list.
-pub const IMPLICIT_CHECKS: [&str; 7] = [
+pub const IMPLICIT_CHECKS: [&str; 8] = [
     "retained",
+    "crash-states",
     "crash-free",
     "recovers",
     "error-free",

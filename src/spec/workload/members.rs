@@ -149,6 +149,7 @@ impl WorkloadSpec {
     pub fn set_members(&mut self, mut members: Vec<Member>) {
         for Member { workload: it, .. } in &mut members {
             (it.name, it.phases, it.network, it.await_recovery, it.config) = Default::default();
+            it.crash_states = Default::default();
         }
         *self = self.with_clients_of(&members[0].workload);
         self.members = members;
@@ -160,6 +161,7 @@ impl WorkloadSpec {
             phases: self.phases.clone(),
             network: self.network.clone(),
             await_recovery: self.await_recovery,
+            crash_states: self.crash_states,
             config: self.config.clone(),
             ..member.clone()
         }

@@ -6,7 +6,7 @@ mod rules;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-pub use rules::{Reaction, SHORTEST_UPTIME, is_clean};
+pub use rules::{Reaction, SHORTEST_UPTIME, is_clean, is_signalled};
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_faults as faults;
 use splitbrain_faults::{NodeState, process, wipe};

@@ -202,7 +202,7 @@ impl Ledger {
 }
 
 /// SIGKILL or SIGTERM, which a server does not send to itself. Shells and engines add 128.
-fn is_signalled(exit: &Observed) -> bool {
+pub fn is_signalled(exit: &Observed) -> bool {
     matches!(exit.status, Signal(9 | 15) | Code(137 | 143))
 }
 

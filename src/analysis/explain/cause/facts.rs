@@ -52,6 +52,10 @@ pub(super) enum Fact {
         manager: Option<String>,
     },
     NoRecovery,
+    /// `has_loss`: the state lacks a recorded change.
+    CrashState {
+        has_loss: bool,
+    },
     WritesWithoutServer {
         count: usize,
     },
@@ -104,6 +108,9 @@ pub(super) fn of_failure(run: &RunData, result: Option<&CheckResult>) -> Option<
 
 /// Whether the failure came before any fault.
 pub(super) fn precedes_faults(run: &RunData, result: Option<&CheckResult>) -> bool {
+    if result.is_some_and(|it| it.crash_state.is_some()) {
+        return false;
+    }
     let Some(first_fault) = run.cluster.first_fault() else { return true };
     result.is_some_and(|result| match result.role() {
         Role::Command => {
@@ -156,6 +163,9 @@ fn of_server(run: &RunData, result: &CheckResult, failure: ServerFailure) -> Fac
         (ServerFailure::Crash, Some(exit), _) => exited(run, exit),
         (ServerFailure::LoggedError, _, Some(Quoted { log, .. })) => {
             Fact::LoggedError { node: log.node.clone(), log: path(log) }
+        }
+        (ServerFailure::CrashState, ..) => {
+            Fact::CrashState { has_loss: result.crash_state.iter().any(|it| it.dropped.is_some()) }
         }
         _ if result.shows_two_primaries => {
             Fact::TwoPrimaries { manager: run.plan.target.survey.unfenced_manager.clone() }

@@ -140,6 +140,12 @@ fn fact_clause(fact: &Fact) -> String {
         Fact::NoRecovery => {
             "the cluster did not serve again, although no fault was in effect".into()
         }
+        Fact::CrashState { has_loss: true } => {
+            "it does not recover from files that a power cut can leave".into()
+        }
+        Fact::CrashState { .. } => {
+            "it does not recover although every recorded call had reached the disk".into()
+        }
         Fact::WritesWithoutServer { count } => {
             let writes = text::count(*count, "write", "writes");
             format!("{writes} succeeded while no server that accepts writes was running")
@@ -208,6 +214,9 @@ fn with_steps(case: &Case<'_>, fix: String) -> String {
         }
         Some(Fact::ServerExited { log, .. } | Fact::LoggedError { log, .. }) => {
             (format!("Read {log}."), "")
+        }
+        Some(Fact::CrashState { .. }) => {
+            ("The run's data/ has the files as they were at the restart.".into(), "")
         }
         Some(Fact::TwoPrimaries { .. }) => {
             return "Stop the old primary, and rejoin it as a replica. To prevent this, make the failover manager \

@@ -85,6 +85,8 @@ pub enum Fact {
     Contradiction(Act),
     /// A crash, a logged error, a failure to recover or a failed command.
     Failure,
+    /// A step of a crash state, which has the words of its check.
+    CrashState(EventKind),
     End,
 }
 
@@ -174,6 +176,7 @@ impl Fact {
             | Fact::Divergence { .. }
             | Fact::Contradiction(_)
             | Fact::Failure => EventKind::Violation,
+            Fact::CrashState(kind) => *kind,
             Fact::End => EventKind::End,
         }
     }

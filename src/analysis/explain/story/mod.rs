@@ -2,6 +2,7 @@
 //! record shows. Pure, and without effect on the outcome.
 
 mod cluster;
+mod crash_state;
 mod events;
 pub mod facts;
 mod loss;
@@ -139,6 +140,9 @@ pub struct NodeView {
 pub fn of_run(run: &RunData) -> Story {
     let loss = loss::finding(run);
     let record = Record::of(run);
+    if let Some(story) = crash_state::story(&record) {
+        return story;
+    }
     let subject = Subject::of(&record).or_else(|| Subject::of_loss(&record, loss.as_ref()?));
     let record = match &subject {
         Some(subject) => shard::record_of(record, subject),

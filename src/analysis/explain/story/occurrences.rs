@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
 use splitbrain_checkers::history::{Name, Operation, Outcome, Time, Value};
+use splitbrain_store::crash_states::{self, FailedState};
 use splitbrain_support::text;
 
 use super::outage::hang_before_faults;
@@ -181,6 +182,9 @@ fn as_result(run: &RunData, violation: &Violation, failed: &[&CheckResult]) -> O
 
 fn examine(run: &RunData, result: &CheckResult) -> Option<Occurrence> {
     let (record, witness) = (Record::of(run), result.validity.witness()?);
+    if let Some(state) = &result.crash_state {
+        return Some(of_crash_state(result, state, witness));
+    }
     let subject = Subject::new(&record, result, symptom(&record, Some(result), witness))?;
     let record = shard::record_of(record, &subject);
     let evidence = Evidence::of(&record, &subject);
@@ -204,6 +208,26 @@ fn examine(run: &RunData, result: &CheckResult) -> Option<Occurrence> {
         quoted: None,
         key: witness.operations.last().and_then(|it| it.key.clone()),
     })
+}
+
+/// No fault of the recorded run is its cause.
+fn of_crash_state(result: &CheckResult, state: &FailedState, witness: &Witness) -> Occurrence {
+    let (kind, name) = match state.symptom {
+        crash_states::Symptom::WrongValue { .. } => (SymptomKind::LostWrite, "lost write"),
+        crash_states::Symptom::Disagreement { .. } => (SymptomKind::Divergence, "divergence"),
+        crash_states::Symptom::Exit(_) => (SymptomKind::Crash, "failed start"),
+        _ => (SymptomKind::NoRecovery, "no recovery"),
+    };
+    Occurrence {
+        check: result.check.clone(),
+        kind,
+        name: format!("{name} in a crash state"),
+        sentence: witness.sentence.clone(),
+        cause: None,
+        time: state.time,
+        quoted: result.quoted.clone(),
+        key: None,
+    }
 }
 
 /// The failed write whose value an operation of a counterexample observed, and no other write explains. The

@@ -2,9 +2,11 @@
 //!
 //! Every run is checked. The finding exists only if the check is violated or unknown.
 
+use std::ops::Range;
 use std::path::Path;
 
 use splitbrain_checkers::finding::{Finding, Validity, Witness};
+use splitbrain_checkers::history::Name;
 use splitbrain_spec::TargetSpec;
 use splitbrain_store::exits::{Exit, Exits};
 use splitbrain_store::node_logs::{LogFile, Logs, Quote};
@@ -66,11 +68,19 @@ fn check(target: &TargetSpec, exits: &Exits, logs: &Logs) -> Option<(Finding, Op
     Some((CRASH_FREE.finding(validity, summary, violations), quoted))
 }
 
-/// The line that explains an exit, and its log.
 fn panic_line(target: &TargetSpec, exit: &Exit, logs: &Logs) -> Option<Quoted> {
-    let is_its = |log: &LogFile| log.node == exit.node && log.process == exit.process;
-    let log = LogFile::all(target).into_iter().find(is_its)?;
-    let quote = logs.panic_line(&log, &exit.log)?;
+    last_words(target, logs, (&exit.node, &exit.process), &exit.log)
+}
+
+/// The line that explains the exit of a node's process, among these bytes of its log.
+pub(super) fn last_words(
+    target: &TargetSpec,
+    logs: &Logs,
+    process: (&Name, &Option<String>),
+    bytes: &Range<u64>,
+) -> Option<Quoted> {
+    let log = LogFile::all(target).into_iter().find(|it| (&it.node, &it.process) == process)?;
+    let quote = logs.panic_line(&log, bytes)?;
     Some(Quoted { log, quote })
 }
 
@@ -79,13 +89,13 @@ fn sentence(exit: &Exit, quoted: Option<&Quoted>) -> String {
     let what = exit.failed_restart().unwrap_or_else(|| "crashed".into());
     let comma = if exit.uptime.is_some() { "," } else { "" };
     let head = format!("{} {what}{comma} at {} ({})", exit.subject(), exit.time, exit.status);
-    match quoted {
-        Some(Quoted { log, quote: Quote { number, text, .. } }) => {
-            let path = Path::new("nodes").join(log.path());
-            format!("{head}: \"{text}\" ({}, line {number})", path.display())
-        }
-        None => head,
-    }
+    with_quote(head, quoted)
+}
+
+pub(super) fn with_quote(head: String, quoted: Option<&Quoted>) -> String {
+    let Some(Quoted { log, quote: Quote { number, text, .. } }) = quoted else { return head };
+    let path = Path::new("nodes").join(log.path());
+    format!("{head}: \"{text}\" ({}, line {number})", path.display())
 }
 
 #[cfg(test)]

@@ -37,6 +37,7 @@ pub mod command;
 mod contention;
 pub mod convergent;
 mod crash_free;
+pub(crate) mod crash_states;
 pub mod damaged;
 pub mod durable;
 mod error_free;
@@ -65,7 +66,7 @@ use crate::input::recorded::Recorded;
 use crate::measure::invented::{self, Invented, Repeated};
 
 /// Every check except the [`MODELS`], in the order of the reports.
-pub static CHECKS: [&CheckDef; 12] = [
+pub static CHECKS: [&CheckDef; 13] = [
     &linearizable::LINEARIZABLE,
     &convergent::CONVERGENT,
     &convergent::EVENTUAL,
@@ -73,6 +74,7 @@ pub static CHECKS: [&CheckDef; 12] = [
     &retained::RETAINED,
     &available::AVAILABLE,
     &crash_free::CRASH_FREE,
+    &crash_states::CRASH_STATES,
     &recovers::RECOVERS,
     &error_free::ERROR_FREE,
     &client::CLIENT_CRASH_FREE,
@@ -132,6 +134,8 @@ pub enum ServerFailure {
     Crash,
     NoRecovery,
     LoggedError,
+    /// The servers did not recover from a state that a power cut could have left.
+    CrashState,
 }
 
 /// What a violated check of the client under test has found.

@@ -5,6 +5,7 @@ use std::ops::{Deref, DerefMut};
 use serde::{Serialize, Serializer};
 use splitbrain_checkers::finding::{Finding, Validity};
 use splitbrain_checkers::history::{Outcome, Time};
+use splitbrain_store::crash_states::FailedState;
 use splitbrain_store::node_logs::{LogFile, Quote};
 
 use super::{CheckDef, Label, Role, ServerFailure};
@@ -29,6 +30,8 @@ pub struct CheckResult {
     pub quoted: Option<Quoted>,
     /// Each crash, or each distinct error line.
     pub(crate) incidents: Vec<Incident>,
+    /// The crash state that the counterexample is about.
+    pub crash_state: Option<Box<FailedState>>,
     /// Of a failed command: the message of its assertion, or else its last line.
     pub(crate) assertion: Option<String>,
     /// Whether the earliest operations of the counterexample are only context for the later ones.
@@ -75,6 +78,7 @@ impl CheckResult {
             lost_writes: 0,
             quoted: None,
             incidents: Vec::new(),
+            crash_state: None,
             assertion: None,
             starts_with_context: false,
             anomaly: None,
@@ -98,7 +102,9 @@ impl CheckResult {
             Role::Durability | Role::Retention | Role::Convergence => Cause::FailedFinalReads,
             Role::Availability => Cause::NoCapPartition,
             Role::Server(ServerFailure::Crash) => Cause::DamagedNode,
-            Role::Server(ServerFailure::NoRecovery) => Cause::UnhealthyNode,
+            Role::Server(ServerFailure::NoRecovery | ServerFailure::CrashState) => {
+                Cause::UnhealthyNode
+            }
             Role::Server(ServerFailure::LoggedError) => Cause::DamagedRecording,
             Role::Client(_) => Cause::BusyHost,
             Role::Command => Cause::UnfinishedCommand,

@@ -97,7 +97,13 @@ impl Coverage {
 
     fn crash_point_row(&self) -> String {
         let (crashed, seen) = (self.crashed_at.len(), self.crash_points.len());
-        let row = format!("crashed at {crashed} of the {seen} that were seen");
+        let mut row = format!("crashed at {crashed} of the {seen} that were seen");
+        if let (tested @ 1.., built) = self.crash_states {
+            row += &format!(
+                ", and tested {tested} of {}",
+                text::count(built, "crash state", "crash states")
+            );
+        }
         let sides = |point| [At::Before, At::After].map(|at| format!("{at} {point}"));
         let left = self.crash_points.iter().flat_map(sides);
         let left = Vec::from_iter(left.filter(|side| !self.crashed_at_sides.contains(side)));

@@ -120,7 +120,9 @@ const CLIENT_LINKS: [Row; 2] = [
 const HTTP_ERRORS: Row = (HttpErrors, 12, "{ to: clients, http-errors: 10% }");
 
 /// The weights of each cause of crash points, with a kill and with a power cut.
-const CRASH_POINTS: [(Cause, [u32; 2]); 5] = [
+const CRASH_POINTS: [(Cause, [u32; 2]); 6] = [
+    // It is drawn only for a store with a file that it never syncs, and a kill loses nothing of that.
+    (Cause::Election, [0, 8]),
     (Cause::Recovery, [8, 3]),
     (Cause::CatchUp, [3, 7]),
     (Cause::Operation, [7, 3]),
@@ -149,7 +151,7 @@ pub fn classes(space: &SearchSpace, menu: &Menu) -> Vec<Class> {
         [("kill", Crash), ("power-cut", PowerLoss)].into_iter().enumerate()
     {
         for (cause, weights) in CRASH_POINTS {
-            if menu.has(name) && cause.is_possible(space, menu) {
+            if weights[position] > 0 && menu.has(name) && cause.is_possible(space, menu) {
                 catalog.add_drawn(&[CrashPoints(cause, effect)], &[Role::Node], weights[position]);
             }
         }

@@ -58,6 +58,8 @@ pub enum Cause {
     Restart,
     /// A start after the others have compacted their logs.
     CatchUp,
+    /// A partition that deposes the leader. A node must remember its term and its vote.
+    Election,
     /// The admin operations, in turn.
     Operation,
 }
@@ -68,6 +70,7 @@ impl Cause {
             Cause::Load | Cause::Recovery => true,
             Cause::Restart => menu.has("restart"),
             Cause::CatchUp => space.plan.target.nodes.database().len() > 1,
+            Cause::Election => space.has_leader() && menu.has("partition"),
             Cause::Operation => menu.has("admin"),
         }
     }
@@ -77,6 +80,7 @@ impl Cause {
         match self {
             Cause::Load => point.is_frequent,
             Cause::Recovery | Cause::CatchUp => true,
+            Cause::Election => point.is_never_synced,
             Cause::Restart | Cause::Operation => !point.is_frequent,
         }
     }
@@ -190,6 +194,7 @@ impl Episodes<'_> {
                     let nodes = *[node.as_str(), "all"].choose(self.random)?;
                     (nodes, self.random.random_range(1..=3), turn * number)
                 }
+                Cause::Election => ("replica", 1, Duration::ZERO),
                 Cause::Recovery | Cause::CatchUp => (node.as_str(), 1, ARMING),
                 Cause::Restart | Cause::Operation => (node.as_str(), 1, Duration::ZERO),
             };
@@ -219,6 +224,13 @@ impl Episodes<'_> {
                 (vec![down_for(2 * ARMING)?], turn * self.crash_points.turns_to_visit(points))
             }
             Cause::Restart => (vec![fault_at(&format!("restart: {node}"), ARMING)?], turn * TURNS),
+            Cause::Election => {
+                let length = self.scale.failover() + turn;
+                (
+                    vec![fault_during("partition: { isolate: primary }", ARMING..length)?],
+                    length + turn,
+                )
+            }
             Cause::CatchUp => {
                 let away = self.scale.absence(self.random);
                 (

@@ -13,6 +13,7 @@ use splitbrain_spec::{Check, PhaseSpec, RunSpec, TargetSpec, fail_fast};
 use splitbrain_store::CrashPoint;
 
 use super::crash_points::CrashPoints;
+use super::crash_states::{self, Recording, Shares};
 use super::episodes::Episodes;
 use super::faults::Random;
 use super::goal::{Damage, Focus, Goal, Pattern, State};
@@ -53,6 +54,7 @@ pub struct Explorer<'a> {
     active: BTreeMap<u64, Schedule>,
     last_focus: Option<Focus>,
     crash_points: CrashPoints,
+    shares: Shares,
     /// By stress settings. `None` if the target rejects them.
     menus: BTreeMap<Vec<String>, Option<Rc<(SearchSpace, Menu)>>>,
     /// See [`Load::was_too_heavy`].
@@ -114,6 +116,7 @@ impl<'a> Explorer<'a> {
             active: BTreeMap::new(),
             last_focus: None,
             crash_points: CrashPoints::default(),
+            shares: Shares::default(),
             menus: BTreeMap::new(),
             was_too_heavy: false,
             padding: Padding::default(),
@@ -130,7 +133,10 @@ impl<'a> Explorer<'a> {
 
     /// Nothing is covered yet, but it has the faults that can be drawn and those that are skipped.
     pub fn coverage(&self) -> Coverage {
-        let menu = self.menu();
+        let mut menu = self.menu();
+        // Without power cuts, their own reason is enough.
+        let obstacle = crash_states::obstacle(self.space, &menu).filter(|_| menu.has("power-cut"));
+        menu.skipped.extend(obstacle.map(|why| ("crash states".into(), why)));
         let stress = self.space.stress.keys().cloned().collect();
         let mut coverage = Coverage::new(menu.names(self.space).into_iter(), stress, menu.skipped);
         self.scheduler.goals().for_each(|goal| coverage.add_goal(goal, false, false));
@@ -251,6 +257,49 @@ impl<'a> Explorer<'a> {
 
     pub fn add_points(&mut self, points: Vec<CrashPoint>) {
         self.crash_points.observe(&points, &[], &[]);
+    }
+
+    /// The case of the next run, in a hunt that has this much time left. Some search crash states.
+    ///
+    /// # Errors
+    /// As for [`Explorer::draw`].
+    pub fn next(
+        &mut self,
+        seed: u64,
+        measured: &Measurements,
+        left: Duration,
+    ) -> Result<Case, String> {
+        let case = match self.search_crash_states(seed, measured, left) {
+            Some(case) => case,
+            None => self.draw(seed, measured)?,
+        };
+        self.shares.add(&case.workload, measured.expected(&case.workload));
+        Ok(case)
+    }
+
+    fn search_crash_states(
+        &mut self,
+        seed: u64,
+        measured: &Measurements,
+        left: Duration,
+    ) -> Option<Case> {
+        let (length, stress) = (self.shares.due(left)?, stress::harshest(self.space));
+        let (space, menu) = &*self.stressed(&stress)?;
+        if crash_states::obstacle(space, menu).is_some() {
+            return None;
+        }
+        let (may_pad, fills_disk) = (self.may_pad(), self.shares.count % 2 == 1);
+        let recording = Recording { space, menu, scale: &measured.scale, may_pad, fills_disk };
+        let plan = recording.plan(length, &mut Random::seed_from_u64(seed));
+        if space.rejection(&plan.workload).is_some() {
+            return None;
+        }
+        let is_padded = plan.workload.data != space.plan.workload.data;
+        let (focus, episodes) = (Focus::Durability, Vec::new());
+        let schedule =
+            Schedule { stress: stress.clone(), focus, is_early: true, is_padded, episodes };
+        self.active.insert(seed, schedule);
+        Some(Case { stress, ..Case::of(&plan) })
     }
 
     /// [`Explorer::draw`] without measurements.

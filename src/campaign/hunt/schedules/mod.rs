@@ -3,6 +3,7 @@
 pub(crate) mod audit;
 pub(crate) mod catalog;
 pub(crate) mod crash_points;
+pub(crate) mod crash_states;
 pub(crate) mod effects;
 pub(crate) mod episodes;
 pub(crate) mod explore;

@@ -24,6 +24,7 @@ workload:
   timeout: "Time after which an operation's outcome is indeterminate. Default: 1s."
   phases: "The timeline: healthy periods, faults, and `settle` at the end. A healthy start and `settle` are added if they are missing."
   await-recovery: Whether a healthy phase after a fault lasts until every node serves again.
+  crash-states: After the last phase, starts the servers for this long on the states that a power cut could have left.
   check: The checks to run. See `splitbrain list checkers`.
   promise: The invariant that the checks stand for, in the application's words.
   expect: Expected CAP verdicts (any may match) and limits on metrics (all must hold).

@@ -19,6 +19,9 @@ pub(super) fn required(plan: &RunSpec) -> Vec<String> {
     if plan.decisions.soak.is_some() && plan.why_no_old_keys().is_none() {
         all.push("the keys of earlier rounds keep their values (`retained`)".into());
     }
+    if workload.searches_crash_states() {
+        all.push("the servers recover from every tested crash state (`crash-states`)".into());
+    }
     let verdicts = Vec::from_iter(expect::verdicts(&workload.expect).map(|kind| kind.as_str()));
     if !verdicts.is_empty() {
         all.push(format!("the CAP verdict is {}", verdicts.join(" or ")));

@@ -212,6 +212,7 @@ fn borrow_clients(workload: &mut WorkloadSpec, request: &RunRequest) {
         tolerance: if own.tolerance.is_empty() { lender.tolerance } else { own.tolerance },
         data: own.data,
         await_recovery: own.await_recovery,
+        crash_states: own.crash_states,
         config: own.config,
         clients,
         rate,

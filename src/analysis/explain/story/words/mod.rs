@@ -86,6 +86,7 @@ impl<'a> Words<'a> {
             Fact::Divergence { reads, sequel } => self.divergence(reads, sequel.as_ref()),
             Fact::Contradiction(act) => self.with_proof(self.act(act)),
             Fact::Failure => self.failure(),
+            Fact::CrashState(_) => event.text.clone(),
             Fact::End => self.end(),
         }
     }

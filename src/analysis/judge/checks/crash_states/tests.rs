@@ -1,0 +1,80 @@
+use std::time::Duration;
+
+use splitbrain_checkers::history::{Time, Value};
+use splitbrain_checkers::partition::Pulse;
+use splitbrain_faults::Call;
+use splitbrain_store::crash_states::{DiskCall, LostWrite};
+use splitbrain_store::processes::{ExitStatus, Observed};
+
+use super::*;
+
+fn call(call: Call, path: &str, is_synced: bool) -> DiskCall {
+    let (node, path, from) =
+        ("n1".into(), path.into(), (call == Call::Rename).then(|| "tmp".into()));
+    DiskCall { node, time: Time(1), call, path, from, has_failed: false, is_synced }
+}
+
+fn failed(symptom: Symptom) -> FailedState {
+    FailedState {
+        time: Time(2),
+        node: "n1".into(),
+        is_total: true,
+        calls: vec![call(Call::Rename, "snap", false)],
+        next: None,
+        failed_write: None,
+        dropped: None,
+        is_second_restart: false,
+        symptom,
+        write: None,
+        pulse: Pulse { wanted: 100, kept: 100, idle_percent: None },
+    }
+}
+
+#[test]
+fn a_search_without_a_tested_state_or_without_tracing_is_unknown() {
+    let tested = CrashSearch { states: 9, tested_states: 1, ..CrashSearch::default() };
+    assert_eq!(doubt(&tested), None);
+    for unknown in [
+        CrashSearch::default(),
+        CrashSearch { record_ended: Some(Time(0)), ..CrashSearch::default() },
+        CrashSearch { unserved: Some(Symptom::StuckDriver), ..CrashSearch::default() },
+        CrashSearch { untraced: Some("no seccomp".into()), ..tested },
+    ] {
+        assert!(doubt(&unknown).is_some(), "{unknown:?}");
+    }
+}
+
+#[test]
+fn the_servers_are_not_blamed_for_the_host_or_the_driver() {
+    let exit = |status| failed(Symptom::Exit(Observed::new("n1".into(), status)));
+    let (node, error, within) = ("n1".into(), "timed out".into(), Duration::from_secs(30));
+    let outage = failed(Symptom::NoService { node, key: None, error, within });
+    let pulse = Pulse { wanted: 100, kept: 10, idle_percent: Some(0) };
+    for (state, is_doubted) in [
+        (exit(ExitStatus::Code(1)), false),
+        (FailedState { pulse, ..exit(ExitStatus::Code(1)) }, false),
+        (exit(ExitStatus::Signal(9)), true),
+        (outage.clone(), false),
+        (FailedState { pulse, ..outage }, true),
+        (failed(Symptom::StuckDriver), true),
+    ] {
+        assert_eq!(doubt_of_failure(&state).is_some(), is_doubted, "{state:?}");
+    }
+}
+
+#[test]
+fn a_loss_names_the_call_and_says_whether_the_value_was_synced() {
+    let lost = |call| {
+        let (node, key, expected) = ("n1".into(), "k".into(), Value::Int(3));
+        let symptom = Symptom::WrongValue { node, key, found: Value::Nil, expected };
+        let write = Some(LostWrite { operation: 0, acknowledged: Time(1), call });
+        words::counterexample(&FailedState { write, ..failed(symptom) }, None)
+    };
+    assert_eq!(
+        lost(Some(call(Call::Write, "log", true))),
+        "an acknowledged write was lost after a power cut at n1's rename of tmp to snap. After the restart, n1 \
+         returned nil for key k instead of 3. That value had been synced to log"
+    );
+    assert!(lost(Some(call(Call::Write, "log", false))).ends_with("log, and had not synced it"));
+    assert!(lost(None).contains("No write call"));
+}

@@ -1,0 +1,65 @@
+//! `crash-states`: which runs can search the states that a power cut could have left.
+
+use splitbrain_faults::{FaultSpec, wipe};
+use splitbrain_workload::REGISTER;
+
+use crate::{Check, RunSpec, WorkloadSpec};
+
+/// The faults that change a node's files only through its server, and leave its configuration as it was.
+const RECORDED_FAULTS: [&str; 11] = [
+    "admin",
+    "disk",
+    "kill",
+    "link",
+    "partition",
+    "pause",
+    "pause-clients",
+    "power-cut",
+    "restart",
+    "stop",
+    "stutter",
+];
+/// After the damage of these options of `disk`, a server may refuse to start.
+const DAMAGE: [&str; 3] = ["errors", "flip", "truncate"];
+
+impl WorkloadSpec {
+    pub fn searches_crash_states(&self) -> bool {
+        !self.crash_states.is_zero()
+    }
+}
+
+impl RunSpec {
+    /// Why it cannot search crash states, if it cannot.
+    pub fn why_no_crash_states(&self) -> Option<String> {
+        let (workload, target) = (&self.workload, &self.target);
+        let has_own_client = workload.has_shell() || target.is_maelstrom();
+        Some(if target.is_attached() {
+            "an existing cluster has no simulated disk".into()
+        } else if target.nodes.all().iter().any(|node| node.site.container().is_some()) {
+            "the files of a container are not recorded".into()
+        } else if self.request.overrides.soak.is_some() {
+            "`--soak` has no single history".into()
+        } else if self.has_members() || has_own_client {
+            "it needs a single workload, and the target's own driver".into()
+        } else if workload.data_type.name != REGISTER.name || workload.clients == 0 {
+            "it needs `type: register`, and clients".into()
+        } else if self.may_have_one_object() {
+            "the store has no separate keys".into()
+        } else if !self.judged_checks().contains(&Check::Durable)
+            || workload.loss_allowance().is_some()
+        {
+            "the workload allows lost writes".into()
+        } else {
+            let fault = workload.faults().find(|it| !is_recorded(it))?;
+            let name = fault.display_name(&target.nodes.all_names());
+            format!("the effect of \"{name}\" cannot be undone")
+        })
+    }
+}
+
+fn is_recorded(fault: &FaultSpec) -> bool {
+    let has_damage =
+        fault.fault == "disk" && DAMAGE.iter().any(|it| fault.options.value(it).is_some());
+    RECORDED_FAULTS.contains(&fault.fault.as_str())
+        && !(has_damage || fault.reconfigures() || wipe::is_requested(&fault.options))
+}
