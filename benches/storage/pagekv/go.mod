@@ -1,0 +1,3 @@
+module pagekv
+
+go 1.21
