@@ -1,5 +1,6 @@
 //! Records a disk, and then gives it the files that a power cut at any recorded instant may leave.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
@@ -8,8 +9,8 @@ use fuser::INodeNo;
 use serde::{Deserialize, Serialize};
 
 use super::Disk;
-use super::loss::{Damage, Survival};
-use super::record::{Image, Record, RecordedCall};
+use super::loss::Damage;
+use super::record::{Crash, Image, Record, RecordedCall};
 
 /// What a disk has recorded. Times are on `CLOCK_MONOTONIC`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,31 +32,31 @@ impl Disk {
         self.shared.store.start_record()
     }
 
-    /// Stops recording, and keeps the record for [`Disk::enter_crash_state`].
+    /// Stops recording, and keeps the record under this number, in place of an earlier one.
     ///
     /// # Errors
     /// If the disk is not being recorded.
-    pub fn end_record(&self) -> io::Result<Recording> {
+    pub fn end_record(&self, number: usize) -> io::Result<Recording> {
         let record = self.shared.store.take_record().ok_or_else(no_record)?;
         let recording = Recording { calls: record.calls(), ended: record.ended };
-        *self.record() = Some(record);
+        self.records().insert(number, record);
         Ok(recording)
     }
 
-    /// A digest of the state that each of these power cuts leaves. Their times must ascend.
+    /// A digest of the state that each crash leaves. Their times must ascend.
     ///
     /// # Errors
-    /// Before [`Disk::end_record`].
-    pub fn crash_state_digests(&self, cuts: &[(Duration, Survival)]) -> io::Result<Vec<u64>> {
-        Ok(self.record().as_ref().ok_or_else(no_record)?.digests(cuts))
+    /// If no record has this number.
+    pub fn crash_state_digests(&self, record: usize, crashes: &[Crash]) -> io::Result<Vec<u64>> {
+        Ok(self.records().get(&record).ok_or_else(no_record)?.digests(crashes))
     }
 
-    /// Replaces all files by those that a power cut at this time leaves. No program may use the disk.
+    /// Replaces all files by those that the crash leaves. No program may use the disk.
     ///
     /// # Errors
-    /// Before [`Disk::end_record`], or if a backing file cannot be written.
-    pub fn enter_crash_state(&self, time: Duration, survival: Survival) -> io::Result<Damage> {
-        let (image, damage) = self.record().as_ref().ok_or_else(no_record)?.state(time, survival);
+    /// If no record has this number, or a backing file cannot be written.
+    pub fn enter_crash_state(&self, record: usize, crash: Crash) -> io::Result<Damage> {
+        let (image, damage) = self.records().get(&record).ok_or_else(no_record)?.state(crash);
         self.replace_files(Some(&image)).map(|()| damage)
     }
 
@@ -77,8 +78,8 @@ impl Disk {
         Ok(())
     }
 
-    fn record(&self) -> MutexGuard<'_, Option<Record>> {
-        self.record.lock().unwrap_or_else(PoisonError::into_inner)
+    fn records(&self) -> MutexGuard<'_, BTreeMap<usize, Record>> {
+        self.records.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

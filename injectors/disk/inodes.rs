@@ -229,7 +229,7 @@ impl Shared {
         if self.is_off.load(Ordering::SeqCst) {
             return Ok(bytes.len());
         }
-        self.troubles.check(Call::Write)?;
+        self.troubles.check(Call::Write).inspect_err(|_| self.store.fail_write(inode.0))?;
         self.write_back(inode, handle, from, bytes)
     }
 

@@ -146,10 +146,6 @@ impl From<Survivors> for Survival {
 }
 
 impl Survival {
-    /// What a kill leaves.
-    pub const ALL: Survival =
-        Survival { journal: 1.0, data: 1.0, seed: 0, file_system: Some(FileSystem::Ext4) };
-
     pub(super) fn include(&self, file: u64, sector: u64) -> bool {
         fraction(&[self.seed, file, sector]) < self.data
     }

@@ -57,6 +57,7 @@ mod truncate;
 mod undo;
 mod writers;
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
 use std::panic::resume_unwind;
@@ -88,7 +89,7 @@ pub use lapses::{CallSet, FailedCall};
 pub use loss::{
     Damage, FileSystem, Lost, LostFile, Renamed, Survival, Survivors, Undone, UndoneChange,
 };
-pub use record::{RECORD_LIMIT, RecordedCall};
+pub use record::{Crash, RECORD_LIMIT, RecordedCall};
 pub use trouble::{Call, Trouble};
 pub use truncate::Truncation;
 
@@ -103,8 +104,8 @@ pub struct Disk {
     shared: Arc<Shared>,
     /// When the power was last cut.
     cut: Mutex<Duration>,
-    /// A record that has ended.
-    record: Mutex<Option<Record>>,
+    /// Those that have ended, by number.
+    records: Mutex<BTreeMap<usize, Record>>,
     // Dropped last: the files are in it.
     memory: Memory,
 }
@@ -164,8 +165,8 @@ impl Disk {
             MountOption::NoAtime,
             set_id,
         ];
-        let (sessions, cut, record) = Default::default();
-        let disk = Disk { sessions, config, shared, cut, record, memory };
+        let (sessions, cut, records) = Default::default();
+        let disk = Disk { sessions, config, shared, cut, records, memory };
         disk.add_mount(folder)?;
         Ok(disk)
     }

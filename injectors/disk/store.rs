@@ -77,6 +77,11 @@ impl Store {
         Ok(())
     }
 
+    /// Records a write that a fault has failed.
+    pub fn fail_write(&self, inode: Inode) {
+        self.unsynced().note(|| Step::FailedWrite(inode));
+    }
+
     /// Makes everything durable, and starts a record.
     pub fn start_record(&self) -> io::Result<()> {
         let mut unsynced = self.unsynced();

@@ -27,7 +27,7 @@ pub struct Dropped {
     more_files: u64,
     /// Creations, removals and renames that were undone.
     directory_changes: u64,
-    /// Some of those, renames first. Runs of earlier releases lack them.
+    /// Some of those: the renames first, and otherwise the oldest. Runs of earlier releases lack them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     undone: Vec<Undone>,
     /// The nodes whose disk missed a `sync` or `syncfs`. `None` if that is unknown.
@@ -100,7 +100,7 @@ impl Dropped {
             all_files += damage.lost.files;
             directory_changes += damage.lost.entries;
             let of_node = |it: &disk::Undone| Undone { node: node.clone(), undone: it.clone() };
-            undone.extend(damage.undone.iter().map(of_node));
+            undone.extend(damage.undone.iter().rev().map(of_node));
             files.extend(damage.files.iter().map(|file| DroppedFile {
                 node: node.clone(),
                 path: file.path.clone(),

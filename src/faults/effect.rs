@@ -125,6 +125,11 @@ impl FaultRecord {
         self.options.effect.as_ref()?.unverified.as_ref()
     }
 
+    /// The call that fired its `file` trigger.
+    pub fn crash_point(&self) -> Option<&FileEvent> {
+        self.options.effect.as_ref()?.trigger.as_ref()
+    }
+
     /// The first calls that a disk fault failed.
     pub fn failed_calls(&self) -> &[Failed] {
         self.options.effect.as_ref().map_or(&[], |it| &it.failed_calls)

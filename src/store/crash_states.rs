@@ -8,6 +8,7 @@ use splitbrain_checkers::history::{Name, Time, Value};
 use splitbrain_checkers::partition::Pulse;
 use splitbrain_faults::{At, Call, Dropped};
 
+use crate::exits::Excuse;
 use crate::processes::Observed;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -26,6 +27,9 @@ pub struct CrashSearch {
     pub untraced: Option<String>,
     /// Set if the cluster failed the probes before any crash, so that no state was tested.
     pub unserved: Option<Symptom>,
+    /// The test in which the servers refused a state that followed a disk error, as they may. No further such state is
+    /// tested.
+    pub refusal: Vec<Excuse>,
     /// The search ends at the first.
     pub failure: Option<FailedState>,
 }
@@ -40,27 +44,39 @@ pub struct Point {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FailedState {
-    /// Of the power cut.
+    pub cut: PowerCut,
+    /// Set if the symptom needs a second one, in the recovery from the first. Its times follow the history.
+    pub cut_in_recovery: Option<PowerCut>,
+    /// The latest write or sync that had failed on any node.
+    pub failed_call: Option<DiskCall>,
+    /// Whether the symptom showed only after a further write and a second restart.
+    pub is_second_restart: bool,
+    pub symptom: Symptom,
+    /// For a lost write of the history. `None` for the loss of a write after the restart.
+    pub write: Option<LostWrite>,
+    /// The host's load during the test.
+    pub pulse: Pulse,
+}
+
+impl FailedState {
+    pub fn last_cut(&self) -> &PowerCut {
+        self.cut_in_recovery.as_ref().unwrap_or(&self.cut)
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct PowerCut {
     pub time: Time,
-    /// The node at whose crash point that is.
+    /// The node at whose crash point it is.
     pub node: Name,
-    /// Whether all nodes lose power. Otherwise the others keep all that they had written.
+    /// Whether other nodes lose power too. Otherwise they keep all that they had written.
     pub is_total: bool,
     /// The node's last calls, oldest first, without repetitions.
     pub calls: Vec<DiskCall>,
     /// The call that it would have made next.
     pub next: Option<DiskCall>,
-    /// The latest write that had failed on any node.
-    pub failed_write: Option<DiskCall>,
     /// `None` if every recorded change survived.
     pub dropped: Option<Dropped>,
-    /// Whether the symptom showed only after a further write and a second restart.
-    pub is_second_restart: bool,
-    pub symptom: Symptom,
-    /// For a lost write of the history.
-    pub write: Option<LostWrite>,
-    /// The host's load during the test.
-    pub pulse: Pulse,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

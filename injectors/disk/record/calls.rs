@@ -44,6 +44,10 @@ impl Record {
             let synced = match step {
                 Step::Change(Change::Sync(inode, _)) => unsynced.remove(inode).unwrap_or_default(),
                 Step::Change(Change::SyncAll) => unsynced.drain().flat_map(|it| it.1).collect(),
+                Step::Change(Change::FailedSync(inode)) => {
+                    unsynced.remove(inode);
+                    Vec::new()
+                }
                 Step::PowerCut(_) => {
                     unsynced.clear();
                     Vec::new()

@@ -13,6 +13,7 @@ use std::time::Duration;
 
 pub use calls::RecordedCall;
 pub use image::{Attributes, Image, Name, Relink};
+use serde::{Deserialize, Serialize};
 
 use super::loss::Survival;
 use super::model::{BLOCK, Change, Entries, Inode};
@@ -30,6 +31,15 @@ pub struct Record {
     bytes: u64,
     /// The time of the first step that it lacks.
     pub ended: Option<Duration>,
+}
+
+/// The end of a program at an instant of a record.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Crash {
+    /// On `CLOCK_MONOTONIC`.
+    pub time: Duration,
+    /// `None` for a kill, which loses nothing.
+    pub power_cut: Option<Survival>,
 }
 
 #[derive(Debug)]

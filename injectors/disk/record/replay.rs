@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{Image, Name, Record, Relink, Step};
+use super::{Crash, Image, Name, Record, Relink, Step};
 use crate::disk::breakpoint::FileCall;
 use crate::disk::lapses::Lapses;
 use crate::disk::loss::{Damage, Survival, UndoneChange};
@@ -36,22 +36,22 @@ pub(super) struct Call {
 }
 
 impl Record {
-    /// The files after a power cut at this time, and what it discarded.
-    pub fn state(&self, time: Duration, survival: Survival) -> (Image, Damage) {
+    pub fn state(&self, Crash { time, power_cut }: Crash) -> (Image, Damage) {
         let mut replay = Replay::new(self);
         replay.advance(time);
-        let damage = replay.power_cut(time, survival);
-        (replay.image, damage)
+        let damage = power_cut.map(|survival| replay.power_cut(time, survival));
+        (replay.image, damage.unwrap_or_default())
     }
 
     /// A digest of each [`state`](Self::state), which equal states share. The times must ascend.
-    pub fn digests(&self, cuts: &[(Duration, Survival)]) -> Vec<u64> {
+    pub fn digests(&self, crashes: &[Crash]) -> Vec<u64> {
         let (mut replay, mut digests) = (Replay::new(self), Digests::default());
-        let digest = |&(time, survival): &(Duration, Survival)| {
-            replay.advance(time);
-            digests.of(&replay.after(&replay.model.after_power_cut(survival)), &self.start)
+        let digest = |crash: &Crash| {
+            replay.advance(crash.time);
+            let left = crash.power_cut.map(|it| replay.after(&replay.model.after_power_cut(it)));
+            digests.of(left.as_ref().unwrap_or(&replay.image), &self.start)
         };
-        cuts.iter().map(digest).collect()
+        crashes.iter().map(digest).collect()
     }
 }
 

@@ -20,7 +20,7 @@ use crate::disk::store::Store;
 use crate::disk::{FileCall, now};
 
 const NAMES: [&str; 3] = ["a", "b", "c"];
-const NOTHING: Survival = Survival { journal: 0.0, data: 0.0, ..Survival::ALL };
+const NOTHING: Survival = Survival { journal: 0.0, data: 0.0, seed: 0, file_system: None };
 
 /// A store without a mount.
 struct Scene {
@@ -88,6 +88,10 @@ fn survival(random: &mut ChaCha8Rng) -> Survival {
     Survival { journal, data, seed: random.random(), file_system }
 }
 
+fn cut(time: Duration, survival: Survival) -> Crash {
+    Crash { time, power_cut: Some(survival) }
+}
+
 fn contents(root: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let read = |path: PathBuf| (path.clone(), fs::read(root.join(path)).unwrap());
     files(root, Path::new("")).unwrap().into_iter().map(read).collect()
@@ -113,11 +117,12 @@ fn a_replay_leaves_the_state_of_the_live_power_cut() {
         (0..5).for_each(|_| drop(scene.random_call(random)));
 
         let record = scene.store.take_record().unwrap();
-        let (image, damage) = record.state(time, survival);
+        let (image, damage) = record.state(cut(time, survival));
         assert!(written(&image) == left, "seed {seed}");
-        assert!(written(&record.state(time, Survival::ALL).0) == newest, "seed {seed}");
+        let kill = Crash { time, power_cut: None };
+        assert!(written(&record.state(kill).0) == newest, "seed {seed}");
         assert_eq!((damage.lost.entries, damage.undone), (live.lost.entries, live.undone));
-        let digests = record.digests(&[(time, survival), (time, Survival::ALL)]);
+        let digests = record.digests(&[cut(time, survival), kill]);
         assert!(left == newest || digests[0] != digests[1], "seed {seed}");
         losses += usize::from(left != newest);
     }
@@ -137,10 +142,10 @@ fn a_rename_is_unsynced_until_its_file_is_synced() {
     assert_eq!([write, rename, last].map(|it| it.synced), [Some(sync.time), Some(sync.time), None]);
 
     let only_names = Survival { journal: 1.0, file_system: Some(Xfs), ..NOTHING };
-    let (image, damage) = record.state(rename.time, only_names);
+    let (image, damage) = record.state(cut(rename.time, only_names));
     assert_eq!(written(&image), [("b".into(), Vec::new())].into());
     assert_eq!(damage.files[0].renamed.as_ref().unwrap().from, "a");
-    let digests = record.digests(&[write, rename, sync, last].map(|it| (it.time, NOTHING)));
+    let digests = record.digests(&[write, rename, sync, last].map(|it| cut(it.time, NOTHING)));
     assert!(digests[0] == digests[1] && digests[1] != digests[2] && digests[2] == digests[3]);
 }
 
@@ -165,7 +170,7 @@ fn the_original_files_return_after_any_number_of_states() {
     scene.store.rename(scene.entry("a"), scene.entry("b")).unwrap();
     let (record, original) = (scene.store.take_record().unwrap(), scene.contents());
     for _ in 0..2 {
-        scene.store.replace(Some(&record.state(start.0, NOTHING).0)).unwrap();
+        scene.store.replace(Some(&record.state(cut(start.0, NOTHING)).0)).unwrap();
         assert_eq!(scene.contents(), start.1);
         scene.create("c").unwrap();
     }

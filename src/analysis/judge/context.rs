@@ -49,12 +49,14 @@ impl Processes {
     pub(crate) fn read(folder: &RunFolder, recorded: &Recorded) -> anyhow::Result<Processes> {
         let round: RoundRecord = folder.read_json_or_default(ROUND).context(ROUND)?;
         let has_old_keys = round.number > 1 && recorded.plan.why_no_old_keys().is_none();
+        let mut exits = match &recorded.process_facts[..] {
+            [] => folder.exits().context("exits.json")?,
+            facts => splitbrain_store::exit_rules::judge(facts),
+        };
+        exits.excuses.extend(recorded.crash_search.iter().flat_map(|it| it.refusal.clone()));
         Ok(Processes {
             old_keys: has_old_keys.then(|| folder.read_json(OLD_KEYS)),
-            exits: match &recorded.process_facts[..] {
-                [] => folder.exits().context("exits.json")?,
-                facts => splitbrain_store::exit_rules::judge(facts),
-            },
+            exits,
             logs: folder.logs().context("log-times.jsonl")?,
             recovery: match recorded.has_facts() {
                 true => recovery::replay(folder),

@@ -42,10 +42,12 @@ pub struct Finding {
 }
 
 impl Finding {
-    pub fn new(seed: u64, failure: Failure, case: Case, run: &Recorded) -> Finding {
+    pub fn new(seed: u64, failure: Failure, mut case: Case, run: &Recorded) -> Finding {
         let marks = run.reading.history.nemesis.iter().filter(|it| it.f.as_str() == "healthy");
         let began: Vec<Duration> = marks.map(|mark| Duration::from_nanos(mark.time.0)).collect();
         let times = phase_times(&case.workload.phases, &began);
+        // It keeps the positions of the phases, but their times need the original ones.
+        case.keep_effective(&run.faults);
         let phases = &case.workload.phases;
         let identity = failure.detail.as_ref().map(|detail| {
             let trigger = match detail.cause {

@@ -3,15 +3,21 @@
 use std::time::Duration;
 
 use splitbrain_checkers::history::{Name, Operation, Time};
-use splitbrain_faults::Call;
+use splitbrain_faults::{Call, Dropped};
 use splitbrain_injectors::disk::RecordedCall;
-use splitbrain_store::crash_states::{DiskCall, LostWrite};
+use splitbrain_store::crash_states::{DiskCall, LostWrite, PowerCut};
+
+use super::selection::State;
 
 /// How many of a node's last calls a failure shows.
 const SHOWN: usize = 3;
 
-/// The calls of all nodes.
+/// The calls of all nodes in one record.
 pub struct Calls {
+    /// The number of that record on each disk.
+    pub record: usize,
+    /// When the first of them reached its limit.
+    pub ended: Option<Duration>,
     pub nodes: Vec<Name>,
     /// For each node.
     pub calls: Vec<Vec<RecordedCall>>,
@@ -28,33 +34,38 @@ impl Calls {
         self.origin + time.since(Time(0))
     }
 
-    /// The last calls of a node up to the instant. A series of equal calls counts once.
-    pub fn last(&self, node: usize, instant: Duration) -> Vec<DiskCall> {
-        let mut calls = Vec::from_iter(self.split(node, instant).0.iter().rev());
-        calls.dedup_by_key(|it| (it.call, it.has_failed, it.path.clone()));
-        calls.into_iter().take(SHOWN).rev().map(|it| self.shown(node, it, instant)).collect()
+    pub fn power_cut(&self, state: &State, dropped: Option<Dropped>) -> PowerCut {
+        let (node, instant) = (state.node, state.crash.time);
+        let (earlier, later) = self.split(node, instant);
+        let mut last = Vec::from_iter(earlier.iter().rev());
+        last.dedup_by_key(|it| (it.call, it.has_failed, it.path.clone()));
+        let shown = |call| self.shown(node, call, instant);
+        PowerCut {
+            time: self.time(instant),
+            node: self.nodes[node].clone(),
+            is_total: state.is_total && self.nodes.len() > 1,
+            calls: last.into_iter().take(SHOWN).rev().map(shown).collect(),
+            next: later.first().map(shown),
+            dropped,
+        }
     }
 
-    pub fn next(&self, node: usize, instant: Duration) -> Option<DiskCall> {
-        self.split(node, instant).1.first().map(|it| self.shown(node, it, instant))
-    }
-
-    pub fn failed_write(&self, instant: Duration) -> Option<DiskCall> {
-        self.writes(instant).filter(|it| it.has_failed).max_by_key(|it| it.time)
+    pub fn failed_call(&self, instant: Duration) -> Option<DiskCall> {
+        self.until(instant).filter(|it| it.has_failed).max_by_key(|it| it.time)
     }
 
     pub fn lost_write(&self, operation: &Operation, instant: Duration) -> Option<LostWrite> {
         let acknowledged = operation.complete?;
         let during = operation.invoke..acknowledged;
-        let calls = self.writes(instant).filter(|it| during.contains(&it.time));
+        let calls =
+            self.until(instant).filter(|it| it.call == Call::Write && during.contains(&it.time));
         let call = calls.max_by_key(|it| (it.has_failed, !it.is_synced, it.time));
         Some(LostWrite { operation: operation.index, acknowledged, call })
     }
 
-    fn writes(&self, instant: Duration) -> impl Iterator<Item = DiskCall> {
+    fn until(&self, instant: Duration) -> impl Iterator<Item = DiskCall> {
         (0..self.nodes.len()).flat_map(move |node| {
-            let writes = self.split(node, instant).0.iter().filter(|it| it.call == Call::Write);
-            writes.map(move |it| self.shown(node, it, instant))
+            self.split(node, instant).0.iter().map(move |it| self.shown(node, it, instant))
         })
     }
 

@@ -2,32 +2,38 @@
 //!
 //! As in ALICE (Pillai et al., OSDI 2014) and PACE (Alagappan et al., OSDI 2016), the calls are recorded once, and the
 //! states are built from that record. The history says which writes each state must have.
+//!
+//! Only a damaged state runs some of a server's recovery code. So once every crash point has had a state, the recoveries
+//! are recorded too, and their states get up to half of the tests.
 
 mod evidence;
+mod nodes;
 mod probes;
 mod selection;
 
+use std::collections::BTreeSet;
 use std::io;
-use std::sync::Arc;
 use std::time::Duration;
 
 use evidence::Calls;
-use futures::future::try_join_all;
+use nodes::Nodes;
 use probes::Probes;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
-use selection::State;
+use selection::{Gap, Kind, State};
 use splitbrain_analysis::input::history;
-use splitbrain_checkers::history::{History, Name, Operation, Outcome};
-use splitbrain_faults::{Dropped, Servers};
-use splitbrain_sandbox::NodeDisk;
+use splitbrain_checkers::history::{History, Name, Operation, Outcome, Time};
 use splitbrain_spec::{Check, RunSpec};
-use splitbrain_store::crash_states::{CrashSearch, FailedState, Symptom};
+use splitbrain_store::crash_states::{CrashSearch, FailedState, PowerCut, Symptom};
+use splitbrain_store::exit_rules::GRACE;
+use splitbrain_store::exits::{Excuse, Reason};
 use splitbrain_store::{CRASH_STATES, Ending};
 use splitbrain_support::error::HarnessFault;
 use splitbrain_support::progress::{Progress, Update};
+use splitbrain_support::screen::say;
+use splitbrain_support::text;
 use splitbrain_workload::audit::{self, Trail};
-use splitbrain_workload::ledger;
+use splitbrain_workload::ledger::{self, Entry};
 use tokio::time::Instant;
 
 use crate::session::Session;
@@ -35,6 +41,9 @@ use crate::{Run, stopped};
 
 /// The keys of the writes after the first and the second restart.
 const NEW_KEYS: [&str; 2] = ["crash-state-1", "crash-state-2"];
+/// The numbers of the records.
+const OF_HISTORY: usize = 0;
+const OF_RECOVERY: usize = 1;
 
 struct Search<'a> {
     plan: &'a RunSpec,
@@ -42,13 +51,28 @@ struct Search<'a> {
     progress: &'a Progress,
     history: &'a History,
     trails: Vec<Trail<'a>>,
-    servers: Servers,
-    /// In the order of the nodes of `calls`.
-    disks: Vec<&'a NodeDisk>,
-    calls: Calls,
+    nodes: Nodes<'a>,
     probes: Probes<'a>,
+    random: ChaCha8Rng,
+    began: Instant,
+    /// The kinds of gap in a recovery that have been tested, and how many states they had.
+    recovery_kinds: BTreeSet<Kind>,
+    recovery_states: usize,
     result: CrashSearch,
 }
+
+/// A state of the history's record, and what the servers must serve after it.
+struct Case<'c> {
+    calls: &'c Calls,
+    state: &'c State,
+    cut: PowerCut,
+    expected: Vec<Entry>,
+    /// The latest acknowledged write of each expected key.
+    writes: Vec<&'c Operation>,
+}
+
+/// A symptom, and whether it showed only after the second restart.
+type Failure = (Symptom, bool);
 
 impl Run<'_> {
     /// After a failure, the nodes have the files of that state. Otherwise they have those of the end of the history.
@@ -77,142 +101,217 @@ impl<'a> Search<'a> {
         progress: &'a Progress,
         history: &'a History,
     ) -> Self {
-        let nodes = session.handles.nodes.iter();
-        let (nodes, disks) = nodes.filter_map(|it| Some((it.name().clone(), it.disk()?))).unzip();
         Search {
             plan,
             session,
             progress,
             history,
             trails: audit::trails(plan.workload.data_type, history),
-            servers: session.servers(),
-            disks,
-            calls: Calls { nodes, calls: Vec::new(), origin: session.shared.clock.origin() },
+            nodes: Nodes::new(session),
             probes: Probes::new(plan, session),
+            random: ChaCha8Rng::seed_from_u64(plan.seed),
+            began: Instant::now(),
+            recovery_kinds: BTreeSet::new(),
+            recovery_states: 0,
             result: CrashSearch::default(),
         }
     }
 
     async fn run(&mut self) -> io::Result<()> {
-        let began = Instant::now();
-        self.show("building crash states".into(), began);
-        self.end_records().await?;
+        if matches!(self.progress, Progress::Quiet) {
+            let length = text::duration(self.plan.workload.crash_states);
+            say(format!("splitbrain: testing crash states for up to {length}"));
+        }
+        let calls = self.nodes.end_record(OF_HISTORY).await?;
+        let ended = calls.ended.map(|it| calls.time(it));
+        self.result.record_ended = ended.filter(|it| *it < self.history.end);
+        self.result.untraced = self.nodes.untraced();
         self.session.monitor.collect_exits();
         // Probes that fail without any crash could only give false alarms.
         self.result.unserved = self.probes.run(NEW_KEYS[0], 0, &mut Vec::new()).await.err();
         if self.result.unserved.is_some() {
             return Ok(());
         }
-        self.kill().await?;
-        let states = self.states().await?;
+        self.nodes.kill().await?;
+        let gaps = self.gaps(&calls);
+        let states = self.nodes.states(&calls, &gaps).await?;
         self.result.states = states.len();
         self.result.points = states.iter().flat_map(|it| it.points.clone()).collect();
-        for (number, state) in (1..).zip(&states) {
-            self.show(format!("crash state {number} of {}", states.len()), began);
-            self.result.failure = self.test(state, number).await?;
-            self.result.tested_states += 1;
-            self.result.tested_points.extend(state.points.clone());
-            if self.result.failure.is_some() {
-                return self.enter(state).await.map(drop);
+        for state in &states {
+            if self.result.refusal.is_empty()
+                || !self.follows_disk_error(calls.time(state.crash.time))
+            {
+                self.test(&calls, state).await?;
             }
-            if began.elapsed() >= self.plan.workload.crash_states {
+            if self.is_over() {
                 break;
             }
         }
-        if !states.is_empty() {
-            try_join_all(self.disks.iter().map(|it| it.leave_crash_states())).await?;
+        if self.result.failure.is_none() && !states.is_empty() {
+            self.nodes.leave().await?;
         }
         Ok(())
     }
 
-    async fn end_records(&mut self) -> io::Result<()> {
-        let recordings = try_join_all(self.disks.iter().map(|it| it.end_record())).await?;
-        let ended = recordings.iter().filter_map(|it| it.ended).min().map(|it| self.calls.time(it));
-        self.result.record_ended = ended.filter(|it| *it < self.history.end);
-        self.result.untraced = self.disks.first().and_then(|it| it.outside.refusal());
-        self.calls.calls = recordings.into_iter().map(|it| it.calls).collect();
-        Ok(())
+    fn is_over(&self) -> bool {
+        self.result.failure.is_some() || self.began.elapsed() >= self.plan.workload.crash_states
     }
 
-    async fn states(&self) -> io::Result<Vec<State>> {
+    fn gaps(&mut self, calls: &Calls) -> Vec<Gap> {
         let is_acknowledged = |it: &&Operation| it.outcome == Outcome::Ok && it.written().is_some();
         let times =
             self.history.operations.iter().filter(is_acknowledged).filter_map(|it| it.complete);
-        let mut acknowledgements = Vec::from_iter(times.map(|it| self.calls.monotonic(it)));
+        let mut acknowledgements = Vec::from_iter(times.map(|it| calls.monotonic(it)));
         acknowledgements.sort();
         // Until the first acknowledgement, the tables of the workload may not exist.
         let start = acknowledgements.first().copied().unwrap_or(Duration::MAX);
-        let end = self.calls.monotonic(self.result.record_ended.unwrap_or(self.history.end));
-        let random = &mut ChaCha8Rng::seed_from_u64(self.plan.seed);
-        let gaps = selection::gaps(&self.calls.calls, &acknowledgements, &(start..end), random);
-        let cuts = selection::power_cuts(&gaps);
-        let digests =
-            try_join_all(self.disks.iter().map(|it| it.crash_state_digests(&cuts))).await?;
-        Ok(selection::states(&gaps, &digests))
+        let end = calls.monotonic(self.result.record_ended.unwrap_or(self.history.end));
+        selection::gaps(&calls.calls, &acknowledgements, &(start..end), &mut self.random)
     }
 
-    /// The servers are down before and after it.
-    async fn test(&self, state: &State, number: i64) -> io::Result<Option<FailedState>> {
-        let (workload, clock) = (&self.plan.workload, self.session.shared.clock);
-        let (began, time) = (clock.now(), self.calls.time(state.time));
+    /// Tests a state of the history's record, and perhaps some of its recovery.
+    async fn test(&mut self, calls: &Calls, state: &State) -> io::Result<()> {
+        let (workload, began) = (&self.plan.workload, self.now());
+        let cut = calls.power_cut(state, self.nodes.enter(calls, state).await?);
         let are_ordered = workload.checks.contains(&Check::Linearizable)
             && !workload.may_violate_linearizability();
         let entries =
-            self.trails.iter().filter_map(|it| ledger::after_crash(it, time, are_ordered));
-        let (mut expected, writes): (Vec<_>, Vec<_>) = entries.unzip();
-        let dropped = self.enter(state).await?;
-        for (restart, key) in NEW_KEYS.into_iter().enumerate() {
-            try_join_all(self.servers.iter().map(|(_, server)| server.start())).await?;
-            let probed = self.probes.run(key, number, &mut expected).await;
-            self.kill().await?;
-            let Err(symptom) = probed else { continue };
-            let write = match &symptom {
-                Symptom::WrongValue { key, .. } => {
-                    writes.iter().find(|it| it.key.as_ref() == Some(key))
-                }
-                _ => None,
-            };
-            return Ok(Some(FailedState {
-                time,
-                node: self.calls.nodes[state.node].clone(),
-                is_total: state.is_total,
-                calls: self.calls.last(state.node, state.time),
-                next: self.calls.next(state.node, state.time),
-                failed_write: self.calls.failed_write(state.time),
-                dropped,
-                is_second_restart: restart > 0,
-                write: write.and_then(|it| self.calls.lost_write(it, state.time)),
-                symptom,
-                pulse: self.session.heart.between(began, clock.now()),
-            }));
+            self.trails.iter().filter_map(|it| ledger::after_crash(it, cut.time, are_ordered));
+        let (expected, writes) = entries.unzip();
+        let case = Case { calls, state, cut, expected, writes };
+        let records_recovery =
+            self.has_turn_for_recovery() && !self.follows_disk_error(case.cut.time);
+        match self.restart_twice(&case, records_recovery).await? {
+            Ok(recovery) => {
+                self.count(state);
+                let Some(recovery) = recovery else { return Ok(()) };
+                self.test_recovery(&case, &recovery, began).await
+            }
+            Err((Symptom::Exit(_) | Symptom::NoService { .. }, _))
+                if self.follows_disk_error(case.cut.time) =>
+            {
+                let (reason, to) = (Reason::DiskError, Some(self.now() + GRACE));
+                let excuse = |node: &Name| Excuse { node: node.clone(), reason, from: began, to };
+                self.result.refusal = self.nodes.names.iter().map(excuse).collect();
+                Ok(())
+            }
+            Err(failure) => {
+                self.count(state);
+                self.result.failure = Some(self.failed(&case, None, failure, began));
+                self.nodes.enter(calls, state).await.map(drop)
+            }
         }
-        Ok(None)
     }
 
-    /// Gives the nodes the files of a state, and returns what it lacks.
-    async fn enter(&self, state: &State) -> io::Result<Option<Dropped>> {
-        let disks = self.disks.iter().enumerate();
-        let entered =
-            disks.map(|(node, it)| it.enter_crash_state(state.time, state.survival_at(node)));
-        let damage = try_join_all(entered).await?;
-        let damage: Vec<(Name, _)> = self.calls.nodes.iter().cloned().zip(damage).collect();
-        let (outside, nodes) =
-            (Arc::clone(&self.disks[state.node].outside), self.calls.nodes.clone());
-        let sync_callers = outside.take_sync_callers(&nodes);
-        // Every node returns to that instant, except for its files outside the data directory.
-        tokio::task::spawn_blocking(move || outside.note_power_cut(&nodes)).await?;
-        Ok(Dropped::of(&damage).map(|it| it.with_sync_callers(sync_callers)))
+    fn has_turn_for_recovery(&self) -> bool {
+        let CrashSearch { points, tested_points, tested_states, .. } = &self.result;
+        tested_points.len() == points.len() && 2 * self.recovery_states < *tested_states
     }
 
-    async fn kill(&self) -> io::Result<()> {
-        try_join_all(self.servers.iter().map(|(_, server)| server.kill())).await?;
-        // A server may exit because another one was killed a moment earlier.
-        self.session.monitor.take_exits();
+    /// Tests the states of each kind of gap that no earlier recovery had. Those with more unsynced files come first.
+    async fn test_recovery(
+        &mut self,
+        case: &Case<'_>,
+        calls: &Calls,
+        since: Time,
+    ) -> io::Result<()> {
+        let during = calls.monotonic(since)..calls.ended.unwrap_or(calls.monotonic(self.now()));
+        let mut gaps = selection::gaps(&calls.calls, &[], &during, &mut self.random);
+        gaps.sort_by_key(|it| std::cmp::Reverse(it.kind.unsynced.len()));
+        for gap in gaps {
+            if !self.has_turn_for_recovery() || !self.recovery_kinds.insert(gap.kind.clone()) {
+                continue;
+            }
+            for state in self.nodes.states(calls, &[gap]).await?.iter().filter(|it| it.is_total) {
+                if self.is_over() {
+                    return Ok(());
+                }
+                let (began, dropped) = (self.now(), self.nodes.enter(calls, state).await?);
+                let restarted = self.restart_twice(case, false).await?;
+                self.result.points.extend(state.points.clone());
+                self.result.states += 1;
+                self.recovery_states += 1;
+                self.count(state);
+                if let Err(failure) = restarted {
+                    let cut = calls.power_cut(state, dropped);
+                    self.result.failure = Some(self.failed(case, Some(cut), failure, began));
+                    return self.nodes.enter(calls, state).await.map(drop);
+                }
+            }
+        }
         Ok(())
     }
 
-    fn show(&self, phase: String, began: Instant) {
-        let elapsed_seconds = began.elapsed().as_secs_f64();
+    /// The servers are down before and after it. Returns the calls of the first start if they are recorded.
+    async fn restart_twice(
+        &self,
+        case: &Case<'_>,
+        is_recorded: bool,
+    ) -> io::Result<Result<Option<Calls>, Failure>> {
+        self.show();
+        let (mut expected, mut recovery) = (case.expected.clone(), None);
+        if is_recorded {
+            self.nodes.start_record().await?;
+        }
+        for (key, is_second) in NEW_KEYS.into_iter().zip([false, true]) {
+            self.nodes.start().await?;
+            let probed =
+                self.probes.run(key, self.result.tested_states as i64 + 1, &mut expected).await;
+            self.nodes.kill().await?;
+            if is_recorded && !is_second {
+                recovery = Some(self.nodes.end_record(OF_RECOVERY).await?);
+            }
+            if let Err(symptom) = probed {
+                return Ok(Err((symptom, is_second)));
+            }
+        }
+        Ok(Ok(recovery))
+    }
+
+    /// As in a live run, a server may then refuse to start, but it may not lose a write.
+    fn follows_disk_error(&self, time: Time) -> bool {
+        let excuses = self.session.monitor.exits().excuses;
+        excuses.iter().any(|it| it.reason == Reason::DiskError && it.from <= time)
+    }
+
+    fn count(&mut self, state: &State) {
+        self.result.tested_states += 1;
+        self.result.tested_points.extend(state.points.clone());
+    }
+
+    fn failed(
+        &self,
+        case: &Case<'_>,
+        cut_in_recovery: Option<PowerCut>,
+        (symptom, is_second_restart): Failure,
+        began: Time,
+    ) -> FailedState {
+        let (calls, instant) = (case.calls, case.state.crash.time);
+        let write = match &symptom {
+            Symptom::WrongValue { key, .. } => {
+                case.writes.iter().find(|it| it.key.as_ref() == Some(key))
+            }
+            _ => None,
+        };
+        FailedState {
+            cut: case.cut.clone(),
+            cut_in_recovery,
+            failed_call: calls.failed_call(instant),
+            is_second_restart,
+            write: write.and_then(|it| calls.lost_write(it, instant)),
+            symptom,
+            pulse: self.session.heart.between(began, self.now()),
+        }
+    }
+
+    fn now(&self) -> Time {
+        self.session.shared.clock.now()
+    }
+
+    fn show(&self) {
+        let phase =
+            format!("crash state {} of {}", self.result.tested_states + 1, self.result.states);
+        let elapsed_seconds = self.began.elapsed().as_secs_f64();
         let total_seconds = self.plan.workload.crash_states.as_secs_f64();
         self.progress.show(&Update { phase, elapsed_seconds, total_seconds, ..Update::default() });
     }

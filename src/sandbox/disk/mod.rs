@@ -11,7 +11,6 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
 
 use connection::Connection;
 use nix::libc;
@@ -23,7 +22,7 @@ use splitbrain_checkers::history::Name;
 #[cfg(doc)]
 use splitbrain_injectors::disk::Disk;
 use splitbrain_injectors::disk::{
-    Breakpoint, CallCounts, CallSet, Damage, FailedCall, Flip, Lost, Recording, Survival,
+    Breakpoint, CallCounts, CallSet, Crash, Damage, FailedCall, Flip, Lost, Recording, Survival,
     Survivors, Trouble, Truncation,
 };
 use tokio::process::{Child, Command};
@@ -74,6 +73,8 @@ struct Imposed {
     /// Each with the calls that it hit before it was last suspended.
     troubles: Vec<(Trouble, u64)>,
     is_off: bool,
+    /// Those that have ended. It is part of the seed, so that each tears other writes.
+    power_cuts: u64,
     /// What the current power cut discarded when it was suspended.
     damage: Option<Damage>,
 }
@@ -191,8 +192,9 @@ impl NodeDisk {
 
     /// See [`Disk::power_on_with_damage`].
     pub async fn power_on_with_damage(&self, survivors: Survivors) -> io::Result<Damage> {
-        let seed = survivors.seed.wrapping_add(self.number);
         let mut imposed = self.imposed.lock().await;
+        let seed = survivors.seed.wrapping_add(self.number).wrapping_add(imposed.power_cuts << 32);
+        imposed.power_cuts += 1;
         imposed.is_off = false;
         let damage = self.ask(DiskRequest::PowerOn(Survivors { seed, ..survivors })).await?;
         Ok(imposed.damage.take().unwrap_or(damage))
@@ -280,23 +282,23 @@ impl NodeDisk {
     }
 
     /// See [`Disk::end_record`].
-    pub async fn end_record(&self) -> io::Result<Recording> {
-        self.ask(DiskRequest::EndRecord).await
+    pub async fn end_record(&self, number: usize) -> io::Result<Recording> {
+        self.ask(DiskRequest::EndRecord(number)).await
     }
 
     /// See [`Disk::crash_state_digests`].
-    pub async fn crash_state_digests(&self, cuts: &[(Duration, Survival)]) -> io::Result<Vec<u64>> {
-        let cuts = cuts.iter().map(|(time, survival)| (*time, self.own(*survival)));
-        self.ask(DiskRequest::CrashStateDigests(cuts.collect())).await
+    pub async fn crash_state_digests(
+        &self,
+        record: usize,
+        crashes: &[Crash],
+    ) -> io::Result<Vec<u64>> {
+        let crashes = crashes.iter().map(|crash| self.own(*crash));
+        self.ask(DiskRequest::CrashStateDigests(record, crashes.collect())).await
     }
 
     /// See [`Disk::enter_crash_state`].
-    pub async fn enter_crash_state(
-        &self,
-        time: Duration,
-        survival: Survival,
-    ) -> io::Result<Damage> {
-        self.ask(DiskRequest::EnterCrashState(time, self.own(survival))).await
+    pub async fn enter_crash_state(&self, record: usize, crash: Crash) -> io::Result<Damage> {
+        self.ask(DiskRequest::EnterCrashState(record, self.own(crash))).await
     }
 
     /// See [`Disk::leave_crash_states`].
@@ -304,8 +306,9 @@ impl NodeDisk {
         self.ask(DiskRequest::LeaveCrashStates).await
     }
 
-    fn own(&self, survival: Survival) -> Survival {
-        Survival { seed: survival.seed.wrapping_add(self.number), ..survival }
+    fn own(&self, crash: Crash) -> Crash {
+        let own = |it: Survival| Survival { seed: it.seed.wrapping_add(self.number), ..it };
+        Crash { power_cut: crash.power_cut.map(own), ..crash }
     }
 
     /// See [`Disk::arm`]. Also returns a future that resolves to the matching path at the hit.

@@ -1,11 +1,10 @@
 //! The JSON lines between the controller and the process that serves a disk.
 
 use std::path::PathBuf;
-use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use splitbrain_injectors::disk::{Breakpoint, Survival, Survivors, Trouble};
+use splitbrain_injectors::disk::{Breakpoint, Crash, Survivors, Trouble};
 
 /// A line of the server's input is a number and a request.
 #[derive(Debug, Serialize, Deserialize)]
@@ -32,9 +31,9 @@ pub enum DiskRequest {
     NeverSynced,
     IgnoreCalls(bool),
     StartRecord,
-    EndRecord,
-    CrashStateDigests(Vec<(Duration, Survival)>),
-    EnterCrashState(Duration, Survival),
+    EndRecord(usize),
+    CrashStateDigests(usize, Vec<Crash>),
+    EnterCrashState(usize, Crash),
     LeaveCrashStates,
 }
 

@@ -102,10 +102,14 @@ fn execute(disk: &Disk, request: DiskRequest) -> io::Result<Value> {
         DiskRequest::NeverSynced => return Ok(serde_json::to_value(disk.never_synced())?),
         DiskRequest::IgnoreCalls(is_ignoring) => disk.ignore_calls(is_ignoring),
         DiskRequest::StartRecord => disk.start_record()?,
-        DiskRequest::EndRecord => return Ok(serde_json::to_value(disk.end_record()?)?),
-        DiskRequest::CrashStateDigests(cuts) => return Ok(disk.crash_state_digests(&cuts)?.into()),
-        DiskRequest::EnterCrashState(time, survival) => {
-            return Ok(serde_json::to_value(disk.enter_crash_state(time, survival)?)?);
+        DiskRequest::EndRecord(number) => {
+            return Ok(serde_json::to_value(disk.end_record(number)?)?);
+        }
+        DiskRequest::CrashStateDigests(record, crashes) => {
+            return Ok(disk.crash_state_digests(record, &crashes)?.into());
+        }
+        DiskRequest::EnterCrashState(record, crash) => {
+            return Ok(serde_json::to_value(disk.enter_crash_state(record, crash)?)?);
         }
         DiskRequest::LeaveCrashStates => disk.leave_crash_states()?,
     }

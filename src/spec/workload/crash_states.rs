@@ -19,8 +19,8 @@ const RECORDED_FAULTS: [&str; 11] = [
     "stop",
     "stutter",
 ];
-/// After the damage of these options of `disk`, a server may refuse to start.
-const DAMAGE: [&str; 3] = ["errors", "flip", "truncate"];
+/// These options of `disk` change files without a call.
+const DAMAGE: [&str; 2] = ["flip", "truncate"];
 
 impl WorkloadSpec {
     pub fn searches_crash_states(&self) -> bool {

@@ -52,10 +52,7 @@ pub(super) enum Fact {
         manager: Option<String>,
     },
     NoRecovery,
-    /// `has_loss`: the state lacks a recorded change.
-    CrashState {
-        has_loss: bool,
-    },
+    CrashState,
     WritesWithoutServer {
         count: usize,
     },
@@ -164,9 +161,7 @@ fn of_server(run: &RunData, result: &CheckResult, failure: ServerFailure) -> Fac
         (ServerFailure::LoggedError, _, Some(Quoted { log, .. })) => {
             Fact::LoggedError { node: log.node.clone(), log: path(log) }
         }
-        (ServerFailure::CrashState, ..) => {
-            Fact::CrashState { has_loss: result.crash_state.iter().any(|it| it.dropped.is_some()) }
-        }
+        (ServerFailure::CrashState, ..) => Fact::CrashState,
         _ if result.shows_two_primaries => {
             Fact::TwoPrimaries { manager: run.plan.target.survey.unfenced_manager.clone() }
         }

@@ -140,12 +140,7 @@ fn fact_clause(fact: &Fact) -> String {
         Fact::NoRecovery => {
             "the cluster did not serve again, although no fault was in effect".into()
         }
-        Fact::CrashState { has_loss: true } => {
-            "it does not recover from files that a power cut can leave".into()
-        }
-        Fact::CrashState { .. } => {
-            "it does not recover although every recorded call had reached the disk".into()
-        }
+        Fact::CrashState => "it does not recover from files that a power cut can leave".into(),
         Fact::WritesWithoutServer { count } => {
             let writes = text::count(*count, "write", "writes");
             format!("{writes} succeeded while no server that accepts writes was running")
@@ -215,7 +210,7 @@ fn with_steps(case: &Case<'_>, fix: String) -> String {
         Some(Fact::ServerExited { log, .. } | Fact::LoggedError { log, .. }) => {
             (format!("Read {log}."), "")
         }
-        Some(Fact::CrashState { .. }) => {
+        Some(Fact::CrashState) => {
             ("The run's data/ has the files as they were at the restart.".into(), "")
         }
         Some(Fact::TwoPrimaries { .. }) => {

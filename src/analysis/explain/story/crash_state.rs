@@ -2,11 +2,11 @@
 //! recorded run have no part in it.
 
 use splitbrain_checkers::history::{Name, Time};
-use splitbrain_store::crash_states::{DiskCall, FailedState, Symptom};
+use splitbrain_store::crash_states::{DiskCall, FailedState, PowerCut, Symptom};
 
 use super::facts::Fact;
 use super::record::Record;
-use super::{Caption, Cluster, Event, EventKind, Liveness, Step, Story};
+use super::{Caption, Event, EventKind, Liveness, Step, Story};
 use crate::judge::checks::CheckResult;
 use crate::judge::checks::crash_states::words;
 
@@ -17,7 +17,9 @@ pub(super) fn story(record: &Record<'_>) -> Option<Story> {
     let step = |event: Event| {
         let mut cluster = record.cluster(&event, None);
         if event.kind == EventKind::Fault {
-            power_off(&mut cluster, state);
+            for node in cluster.nodes.iter_mut().filter(|it| event.nodes.contains(&it.name)) {
+                (node.state, node.leader) = (Liveness::Down, false);
+            }
         }
         Step { cluster, event: Event { text: record.prefix.remove_from(&event.text), ..event } }
     };
@@ -25,45 +27,52 @@ pub(super) fn story(record: &Record<'_>) -> Option<Story> {
     Some(Story {
         check: Some(result.check.clone()),
         captions: vec![Caption { name, rule: None }],
-        steps: events(result, state).into_iter().map(step).collect(),
+        steps: events(record, result, state).into_iter().map(step).collect(),
         ..Story::default()
     })
 }
 
-fn events(result: &CheckResult, state: &FailedState) -> Vec<Event> {
+fn events(record: &Record<'_>, result: &CheckResult, state: &FailedState) -> Vec<Event> {
     let quoted = result.quoted.as_ref();
-    let of_call =
-        |it: &DiskCall| event(it.time, EventKind::Operations, words::clause(it), &it.node);
-    let failed_write = state.failed_write.iter().filter(|it| !state.calls.contains(it));
-    let mut events = Vec::from_iter(failed_write.chain(&state.calls).map(of_call));
+    let power_cut = |cut: &PowerCut| {
+        let mut text = format!(
+            "the power of {} is cut",
+            if cut.is_total { "all nodes" } else { cut.node.as_str() }
+        );
+        text.extend(
+            cut.next.iter().map(|it| format!(" before {}'s next {}", it.node, words::noun(it))),
+        );
+        text.extend(words::dropped(state, cut, quoted).map(|it| format!(": {it}")));
+        let mut nodes = record.run.plan.target.nodes.all_names();
+        nodes.retain(|it| cut.is_total || *it == cut.node);
+        event(cut.time, EventKind::Fault, text, nodes)
+    };
+    let failed_call = state.failed_call.iter().filter(|it| !state.cut.calls.contains(it));
+    let mut events = Vec::from_iter(failed_call.chain(&state.cut.calls).map(|it| call(it, "")));
     if let (Some(write), Symptom::WrongValue { key, expected, .. }) = (&state.write, &state.symptom)
     {
         let durability = words::durability(write);
         let text = format!("the write of {expected:#} to key {key} was acknowledged. {durability}");
-        let acknowledged = event(write.acknowledged, EventKind::Operations, text, &state.node);
-        events.push(Event { operations: vec![write.operation], nodes: Vec::new(), ..acknowledged });
+        let acknowledged = event(write.acknowledged, EventKind::Operations, text, Vec::new());
+        events.push(Event { operations: vec![write.operation], ..acknowledged });
     }
     events.sort_by_key(|it| it.time);
-    let victims = if state.is_total { "all nodes" } else { state.node.as_str() };
-    let mut cut = format!("the power of {victims} is cut");
-    cut.extend(state.next.iter().map(|it| format!(" before {}'s {}", it.node, words::noun(it))));
-    cut.extend(words::dropped(state, quoted).map(|it| format!(": {it}")));
-    events.push(event(state.time, EventKind::Fault, cut, &state.node));
+    events.push(power_cut(&state.cut));
+    if let Some(cut) = &state.cut_in_recovery {
+        events.extend(cut.calls.iter().map(|it| call(it, "in the recovery, ")));
+        events.push(power_cut(cut));
+    }
     let mut outcome = words::outcome(state, quoted);
     outcome[..1].make_ascii_lowercase();
-    events.push(Event {
-        nodes: Vec::new(),
-        ..event(state.time, EventKind::Violation, outcome, &state.node)
-    });
+    events.push(event(state.last_cut().time, EventKind::Violation, outcome, Vec::new()));
     events
 }
 
-fn event(time: Time, kind: EventKind, text: String, node: &Name) -> Event {
-    Event { text, nodes: vec![node.clone()], ..Event::new(time, Fact::CrashState(kind)) }
+fn call(call: &DiskCall, prefix: &str) -> Event {
+    let text = format!("{prefix}{}", words::clause(call));
+    event(call.time, EventKind::Operations, text, vec![call.node.clone()])
 }
 
-fn power_off(cluster: &mut Cluster, state: &FailedState) {
-    for node in cluster.nodes.iter_mut().filter(|it| state.is_total || it.name == state.node) {
-        (node.state, node.leader) = (Liveness::Down, false);
-    }
+fn event(time: Time, kind: EventKind, text: String, nodes: Vec<Name>) -> Event {
+    Event { text, nodes, ..Event::new(time, Fact::CrashState(kind)) }
 }

@@ -224,7 +224,7 @@ fn of_crash_state(result: &CheckResult, state: &FailedState, witness: &Witness) 
         name: format!("{name} in a crash state"),
         sentence: witness.sentence.clone(),
         cause: None,
-        time: state.time,
+        time: state.cut.time,
         quoted: result.quoted.clone(),
         key: None,
     }

@@ -96,7 +96,11 @@ impl Coverage {
     }
 
     fn crash_point_row(&self) -> String {
-        let (crashed, seen) = (self.crashed_at.len(), self.crash_points.len());
+        // Older records do not have the sides of the calls.
+        let (crashed, seen) = match self.crashed_at_sides.len() {
+            0 => (self.crashed_at.len(), self.crash_points.len()),
+            sides => (sides, 2 * self.crash_points.len()),
+        };
         let mut row = format!("crashed at {crashed} of the {seen} that were seen");
         if let (tested @ 1.., built) = self.crash_states {
             row += &format!(
@@ -207,7 +211,7 @@ mod tests {
             crashed_at_sides: set("after rename state"),
             ..Coverage::default()
         };
-        let expected = "crashed at 1 of the 1 that were seen. No crash before rename state";
+        let expected = "crashed at 1 of the 2 that were seen. No crash before rename state";
         assert_eq!(coverage.crash_point_row(), expected);
     }
 

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use splitbrain_checkers::history::{Event, Name};
-use splitbrain_faults::{Choice, FaultSpec, FaultTarget, TriggerEvent};
+use splitbrain_faults::{Choice, FaultRecord, FaultSpec, FaultTarget, TriggerEvent, Unverified};
 use splitbrain_spec::{Partition, PhaseSpec, RunSpec, WorkloadSpec};
 
 use super::nodes::with_nodes;
@@ -62,6 +62,28 @@ impl Case {
             let kept = Vec::from_iter(kept.map(|(_, fault)| fault.clone()));
             if !kept.is_empty() && kept.len() < phase.faults().len() {
                 set_remaining(phase, kept);
+            }
+        }
+    }
+
+    /// Removes the disk faults that hit no call in any injection. They would make the run on a fixed store unknown.
+    pub fn keep_effective(&mut self, records: &[FaultRecord]) {
+        let is_idle = |fault: &FaultSpec| {
+            let is_its = |it: &&FaultRecord| {
+                it.fault == fault.fault && it.options.iter().eq(fault.options.iter())
+            };
+            let mut effects =
+                records.iter().filter(is_its).map(FaultRecord::unverified_effect).peekable();
+            effects.peek().is_some()
+                && effects.all(|it| matches!(it, Some(Unverified::NoDiskCall { .. })))
+        };
+        for phase in &mut self.workload.phases {
+            let (idle, kept): (Vec<_>, Vec<_>) = phase.faults().iter().cloned().partition(is_idle);
+            if !idle.is_empty() && !kept.is_empty() {
+                set_remaining(phase, kept);
+            } else if !idle.is_empty() {
+                // The phase still takes its time, because the failure may depend on that.
+                *phase = PhaseSpec::healthy(phase.length());
             }
         }
     }

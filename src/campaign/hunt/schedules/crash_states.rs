@@ -18,6 +18,7 @@ const OTHER_RUNS: u32 = 3;
 const LENGTH: (Duration, Duration) = (Duration::from_secs(10), Duration::from_secs(120));
 const REST: Duration = Duration::from_millis(700);
 const DOWN: Duration = Duration::from_millis(100);
+const DISK_ERROR: Duration = Duration::from_millis(400);
 /// Only the last write to a key shows, so keys retire soon. Every state must read them all.
 const WRITES_PER_KEY: u32 = 6;
 /// Operations per second of all clients.
@@ -30,8 +31,10 @@ const VALUE_SIZE: usize = 1100;
 pub struct Shares {
     searches: Duration,
     others: Duration,
-    /// How many searches were drawn.
-    pub count: usize,
+    /// Of the latest search.
+    last: Duration,
+    /// How many runs ended before their search.
+    pub misses: u32,
 }
 
 impl Shares {
@@ -45,10 +48,18 @@ impl Shares {
     /// Call for each run that is drawn, with its expected time.
     pub fn add(&mut self, workload: &WorkloadSpec, expected: Duration) {
         if workload.searches_crash_states() {
-            self.searches += expected + workload.crash_states;
-            self.count += 1;
+            self.last = expected + workload.crash_states;
+            self.searches += self.last;
         } else {
             self.others += expected;
+        }
+    }
+
+    /// Call when a run has ended before its search. The first such one is made up for at once.
+    pub fn miss(&mut self) {
+        self.misses += 1;
+        if self.misses == 1 {
+            self.searches -= self.last;
         }
     }
 }
@@ -64,8 +75,8 @@ pub struct Recording<'a> {
     pub menu: &'a Menu,
     pub scale: &'a Scale,
     pub may_pad: bool,
-    /// A server may need an operator after a full disk, which would cost the run its search.
-    pub fills_disk: bool,
+    /// A server may need an operator after a disk error, which costs the run its search.
+    pub has_disk_errors: bool,
 }
 
 impl Recording<'_> {
@@ -102,11 +113,12 @@ impl Recording<'_> {
             // The node catches up, perhaps from a snapshot.
             faults.push((format!("kill: {node}"), self.scale.absence(random)));
         }
-        if self.fills_disk {
-            faults.push((format!("disk: {{ node: {node}, full: true }}"), REST));
-        }
         // The recovery and the election have crash points too.
         faults.push(("power-cut: { node: all, keep: 50% }".into(), DOWN));
+        if self.has_disk_errors {
+            faults.push((format!("disk: {{ node: {node}, full: true }}"), DISK_ERROR));
+            faults.push((format!("disk: {{ node: {node}, errors: fsync }}"), DISK_ERROR));
+        }
         let phase = |(fault, length): (String, Duration)| {
             let phase = PhaseSpec::of_faults([parse_fault(&fault)?], in_steps(length));
             let is_accepted = self.space.fault_rejection(std::slice::from_ref(&phase)).is_none();
@@ -126,7 +138,7 @@ mod tests {
         let after = |searches, others| Shares {
             searches: seconds(searches),
             others: seconds(others),
-            count: 0,
+            ..Shares::default()
         };
         assert_eq!(after(0, 0).due(seconds(90)), None);
         assert_eq!(after(0, 12).due(seconds(90)), Some(seconds(30)));

@@ -173,6 +173,10 @@ impl<'a> Explorer<'a> {
         was_overloaded: bool,
     ) {
         self.crash_points.observe(points, &workloads[0].triggers, stress);
+        if workloads[0].plan.workload.searches_crash_states() && workloads[0].crash_search.is_none()
+        {
+            self.shares.miss();
+        }
         self.was_too_heavy = was_overloaded;
         self.was_slow = workloads.iter().any(Recorded::has_lowered_rate);
     }
@@ -288,8 +292,8 @@ impl<'a> Explorer<'a> {
         if crash_states::obstacle(space, menu).is_some() {
             return None;
         }
-        let (may_pad, fills_disk) = (self.may_pad(), self.shares.count % 2 == 1);
-        let recording = Recording { space, menu, scale: &measured.scale, may_pad, fills_disk };
+        let (may_pad, has_disk_errors) = (self.may_pad(), self.shares.misses == 0);
+        let recording = Recording { space, menu, scale: &measured.scale, may_pad, has_disk_errors };
         let plan = recording.plan(length, &mut Random::seed_from_u64(seed));
         if space.rejection(&plan.workload).is_some() {
             return None;

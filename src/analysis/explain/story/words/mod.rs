@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_checkers::partition::{Link, Partition};
+use splitbrain_faults::FileEvent;
 use splitbrain_support::text::{self, seconds};
 pub(crate) use transactions::anomaly;
 
@@ -126,6 +127,11 @@ impl<'a> Words<'a> {
             if fault.began.since(fault.commanded) > SLOW_INJECTION {
                 text += &format!(", in full effect from {}", seconds::instant(fault.began, 1));
             }
+        }
+        if let Some(FileEvent { node, file, call, at }) =
+            fault.record().and_then(|it| it.crash_point())
+        {
+            text += &format!(", {at} {node}'s {call} call on {}", text::plain(file));
         }
         // The violation decides which of the files that a power cut damaged is named.
         let clues = self.subject.map(|_| describe::clues(self.run)).unwrap_or_default();

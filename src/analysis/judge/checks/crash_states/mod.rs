@@ -26,6 +26,8 @@ pub(crate) static CRASH_STATES: CheckDef = CheckDef {
     run,
 };
 
+const REFUSAL: &str = "the servers refused a state that followed a disk error";
+
 fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
     let recorded = context.recorded;
     if !recorded.plan.workload.searches_crash_states() {
@@ -69,6 +71,7 @@ fn doubt(search: &CrashSearch) -> Option<Doubt> {
     }
     if search.tested_states == 0 {
         return Some(match search.record_ended {
+            _ if !search.refusal.is_empty() => Cause::DamagedNode.doubt(REFUSAL),
             Some(_) => Cause::LargeObjects.doubt("a node's files are too large to be recorded"),
             None => Cause::OutsideData
                 .doubt("the servers made no call that changes their data directories"),
@@ -104,5 +107,6 @@ fn coverage(search: &CrashSearch) -> String {
     let states = of(search.tested_states, search.states, "state");
     let points = of(search.tested_points.len(), search.points.len(), "crash point");
     let limit = search.record_ended.map(|time| format!("; the record was full at {time}"));
-    format!("{states}, at {points}{}", limit.unwrap_or_default())
+    let refusal = search.refusal.first().map(|_| format!("; {REFUSAL}"));
+    format!("{states}, at {points}{}", String::from_iter(limit.into_iter().chain(refusal)))
 }

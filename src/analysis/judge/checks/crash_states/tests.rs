@@ -3,7 +3,7 @@ use std::time::Duration;
 use splitbrain_checkers::history::{Time, Value};
 use splitbrain_checkers::partition::Pulse;
 use splitbrain_faults::Call;
-use splitbrain_store::crash_states::{DiskCall, LostWrite};
+use splitbrain_store::crash_states::{DiskCall, LostWrite, PowerCut};
 use splitbrain_store::processes::{ExitStatus, Observed};
 
 use super::*;
@@ -15,14 +15,18 @@ fn call(call: Call, path: &str, is_synced: bool) -> DiskCall {
 }
 
 fn failed(symptom: Symptom) -> FailedState {
+    let calls = vec![call(Call::Rename, "snap", false)];
     FailedState {
-        time: Time(2),
-        node: "n1".into(),
-        is_total: true,
-        calls: vec![call(Call::Rename, "snap", false)],
-        next: None,
-        failed_write: None,
-        dropped: None,
+        cut: PowerCut {
+            time: Time(2),
+            node: "n1".into(),
+            is_total: true,
+            calls,
+            next: None,
+            dropped: None,
+        },
+        cut_in_recovery: None,
+        failed_call: None,
         is_second_restart: false,
         symptom,
         write: None,

@@ -2,7 +2,7 @@
 
 use splitbrain_checkers::history::Value;
 use splitbrain_faults::Call;
-use splitbrain_store::crash_states::{DiskCall, FailedState, LostWrite, Symptom};
+use splitbrain_store::crash_states::{DiskCall, FailedState, LostWrite, PowerCut, Symptom};
 use splitbrain_support::text;
 
 use crate::judge::checks::Quoted;
@@ -19,18 +19,20 @@ pub fn summary(state: &FailedState) -> String {
         Symptom::NoService { key: None, .. } => "no write succeeded".into(),
         Symptom::NoService { node, .. } => format!("{node} did not serve reads"),
         Symptom::StuckDriver => "the driver did not reconnect".into(),
+        Symptom::WrongValue { .. } if state.write.is_none() => "a later write was lost".into(),
         Symptom::WrongValue { .. } => "an acknowledged write was lost".into(),
         Symptom::Disagreement { .. } => "the replicas differed".into(),
     };
-    let place = state.calls.last().map(|it| format!(" at {}'s {}", it.node, noun(it)));
-    format!("{effect} after a power cut{}", place.unwrap_or_default())
+    let place = state.last_cut().calls.last().map(|it| format!(" at {}'s {}", it.node, noun(it)));
+    let second = if state.cut_in_recovery.is_some() { "second " } else { "" };
+    format!("{effect} after a {second}power cut{}", place.unwrap_or_default())
 }
 
 /// The symptom, and the call that most likely caused it.
 pub fn counterexample(state: &FailedState, quoted: Option<&Quoted>) -> String {
     let mut sentences = vec![summary(state), outcome(state, quoted)];
     sentences.extend(state.write.as_ref().map(durability));
-    sentences.extend(dropped(state, quoted));
+    sentences.extend(dropped(state, state.last_cut(), quoted));
     sentences.join(". ")
 }
 
@@ -76,13 +78,13 @@ pub fn durability(write: &LostWrite) -> String {
 }
 
 /// The loss of unsynced data that most likely matters. A file that the server's error names comes first.
-pub fn dropped(state: &FailedState, quoted: Option<&Quoted>) -> Option<String> {
+pub fn dropped(state: &FailedState, cut: &PowerCut, quoted: Option<&Quoted>) -> Option<String> {
     let clue = match (quoted, state.write.as_ref().and_then(|it| it.call.as_ref())) {
         (Some(quoted), _) => &quoted.quote.text,
         (None, Some(call)) if !call.is_synced => &call.path,
         _ => "",
     };
-    state.dropped.as_ref()?.lines(&clue.replace('/', " ")).into_iter().next()
+    cut.dropped.as_ref()?.lines(&clue.replace('/', " ")).into_iter().next()
 }
 
 /// `n1 renamed snap.tmp to snap, and had not synced it`.
