@@ -38,7 +38,7 @@ use crate::words::{NOT_MINIMAL, count};
 const SLOTS: usize = 128;
 
 /// Steps that all tests of smaller proofs may take together.
-const STEPS_TO_MINIMISE: u64 = 5_000_000;
+const STEPS_TO_MINIMISE: u64 = 1_000_000;
 
 /// What an operation does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -279,7 +279,13 @@ pub(crate) fn prove(events: &[Event], stuck: Event) -> Proof {
         let states: &[bool] = if is_all { &[false] } else { &[false, true] };
         let mut is_smallest = true;
         let mut is_refuted = |kept: &[Event]| {
-            let is_needed = |event: &Event| kept.iter().any(|kept| kept.source == event.source);
+            // Even a search without steps sorts the events, and the minimisation would start one for each.
+            if steps == 0 {
+                is_smallest = false;
+                return false;
+            }
+            let kept = FxHashSet::from_iter(kept.iter().map(|event| event.source));
+            let is_needed = |event: &Event| kept.contains(&event.source);
             match search_from(states, &near, &is_needed, &Limits::default(), &mut steps) {
                 Ok(ending) => matches!(ending, Ending::Stuck(_)),
                 Err(_) => {

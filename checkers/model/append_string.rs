@@ -239,8 +239,8 @@ impl Model for AppendString {
 
     /// One that would put the string beyond what anybody saw can as well be left out: no get of
     /// this key comes after it before the string is replaced.
-    fn enables(&self, places: &Box<[Place]>, unanswered: &Action, _pending: &Action) -> bool {
-        self.after(places, unanswered).1 != BEYOND
+    fn is_futile(&self, places: &Box<[Place]>, unanswered: &Action) -> bool {
+        self.after(places, unanswered).1 == BEYOND
     }
 
     fn may_follow(&self, places: &Box<[Place]>, get: &Action, (now, finish): (Time, Time)) -> bool {

@@ -165,6 +165,12 @@ pub trait Model: Clone {
         true
     }
 
+    /// Whether [`enables`](Model::enables) would be false for every pending operation. A model that can tell
+    /// without them says so here, and is asked once.
+    fn is_futile(&self, _state: &Self::State, _unanswered: &Self::Action) -> bool {
+        false
+    }
+
     /// Whether any indeterminate action may have to take effect between that state and the action
     /// that completes next. Used only with [`DEFERS_UNANSWERED`](Model::DEFERS_UNANSWERED).
     fn may_await_unanswered(&self, _state: &Self::State, _due: &Self::Action) -> bool {

@@ -32,12 +32,27 @@ pub(super) trait Slots: Clone + Eq + Hash {
     /// Calls with every slot that is in this set and not in the other, in ascending order.
     fn each_without(&self, other: &Self, mut call: impl FnMut(u32)) {
         for (number, (these, those)) in self.words().iter().zip(other.words()).enumerate() {
-            let mut left = these & !those;
-            while left != 0 {
-                call(number as u32 * 64 + left.trailing_zeros());
-                left &= left - 1;
-            }
+            each_in_word(number, these & !those, &mut call);
         }
+    }
+
+    /// As [`Slots::each_without`], but skips a slot of `repeated` if the two slots before it are left too.
+    fn each_distinct_without(&self, other: &Self, repeated: &Self, mut call: impl FnMut(u32)) {
+        let words = self.words().iter().zip(other.words()).zip(repeated.words());
+        let mut previous = 0;
+        for (number, ((these, those), repeated)) in words.enumerate() {
+            let left = these & !those;
+            let follows_two = (left << 1 | previous >> 63) & (left << 2 | previous >> 62);
+            each_in_word(number, left & !(repeated & follows_two), &mut call);
+            previous = left;
+        }
+    }
+}
+
+fn each_in_word(number: usize, mut word: u64, call: &mut impl FnMut(u32)) {
+    while word != 0 {
+        call(number as u32 * 64 + word.trailing_zeros());
+        word &= word - 1;
     }
 }
 
@@ -93,6 +108,20 @@ mod tests {
         assert_eq!(left, (3..slots).step_by(6).collect::<Vec<_>>());
         (0..slots).step_by(3).for_each(|slot| these.remove(slot));
         assert!(these == S::empty(slots as usize));
+    }
+
+    #[test]
+    fn two_slots_stand_for_a_run_of_repeated_ones() {
+        let of = |slots: std::ops::Range<u32>| {
+            let mut set = <[u64; 4]>::empty(256);
+            slots.for_each(|slot| set.insert(slot));
+            set
+        };
+        for first in 60..68 {
+            let mut left = Vec::new();
+            of(0..201).each_distinct_without(&of(0..first), &of(2..200), |slot| left.push(slot));
+            assert_eq!(left, [first, first + 1, 200]);
+        }
     }
 
     #[test]

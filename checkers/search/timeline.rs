@@ -18,6 +18,8 @@ pub(super) struct Candidate {
     /// Position of the operation in the caller's slice.
     pub source: u32,
     pub is_pure: bool,
+    /// Whether it has no answer, and the two slots before its own hold the same action without one.
+    pub is_repeated: bool,
     pub invoke: Time,
     /// When it completed; the end of time without an answer.
     pub finish: Time,
@@ -93,12 +95,14 @@ impl<A: Clone + Eq + Hash> Timeline<A> {
                 completes: if operation.is_sure { 0 } else { NEVER },
                 source: operation.source,
                 is_pure,
+                is_repeated: false,
                 invoke: operation.invoke,
                 finish: operation.finish,
             });
         }
         instants.sort_unstable();
         timeline.place(&instants);
+        timeline.mark_repeated();
         timeline
     }
 
@@ -128,6 +132,22 @@ impl<A: Clone + Eq + Hash> Timeline<A> {
             }
         }
         self.cuts.push(instants.len() as u32);
+    }
+
+    fn mark_repeated(&mut self) {
+        let continues = |one: &Candidate, next: &Candidate| {
+            let are_alike = one.action == next.action && one.invoke == next.invoke;
+            are_alike && !one.is_sure() && !next.is_sure() && one.slot + 1 == next.slot
+        };
+        for run in self.candidates.chunk_by_mut(continues) {
+            run.iter_mut().skip(2).for_each(|candidate| candidate.is_repeated = true);
+        }
+    }
+
+    /// About the most slots and words of slots that one step of a walk visits.
+    pub(super) fn width(&self) -> usize {
+        let repeated = self.candidates.iter().filter(|it| it.is_repeated).count();
+        self.slots - repeated + self.slots / 64
     }
 
     /// How many operations completed before that moment.

@@ -19,7 +19,7 @@
 //!    first (without an answer: last of all) needs to be tried: if another one comes first in the
 //!    order, the two can change places, or it takes the place of one that is not in the order.
 //! 4. *An operation without an answer only where a pending one makes it matter*
-//!    ([`Model::enables`]). Take the order with the fewest of them, and of those one with the
+//!    ([`Model::enables`], [`Model::is_futile`]). Take the order with the fewest of them, and of those one with the
 //!    fewest before the due operation; by the promise of `enables` it does not begin with one
 //!    that is not enabled, nor with one that changes nothing now. (2 and 3 do not add any.)
 //! 5. *No dead ends that can be seen*: [`Model::may_follow`], [`Model::is_hopeless`].
@@ -128,6 +128,8 @@ pub(super) struct Walk<'w, 'l, M: Model, S> {
     in_flight: S,
     /// Slots of pure acknowledged operations.
     pure: S,
+    /// Slots of [repeated](super::timeline::Candidate::is_repeated) operations.
+    repeated: S,
     level: usize,
     furthest: usize,
     frontier: Vec<Configuration<S>>,
@@ -165,7 +167,8 @@ impl<'w, 'l, M: Model, S: Slots> Walk<'w, 'l, M, S> {
             floor: 0,
             open: vec![0; timeline.slots],
             in_flight: empty.clone(),
-            pure: empty,
+            pure: empty.clone(),
+            repeated: empty,
             level: 0,
             furthest: 0,
             frontier: Vec::new(),
@@ -339,11 +342,15 @@ impl<'w, 'l, M: Model, S: Slots> Walk<'w, 'l, M, S> {
         if moment.completes != backwards {
             self.in_flight.remove(candidate.slot);
             self.pure.remove(candidate.slot);
+            self.repeated.remove(candidate.slot);
         } else {
             self.open[candidate.slot as usize] = moment.candidate;
             self.in_flight.insert(candidate.slot);
             if candidate.is_pure {
                 self.pure.insert(candidate.slot);
+            }
+            if candidate.is_repeated {
+                self.repeated.insert(candidate.slot);
             }
         }
     }

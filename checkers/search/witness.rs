@@ -14,6 +14,8 @@
 
 use std::cmp::Reverse;
 
+use rustc_hash::FxHashMap;
+
 use super::budget::Budget;
 use super::timeline::Timeline;
 use super::walk::{Ending, Reached, SHOWN, Walked};
@@ -21,7 +23,7 @@ use crate::checker::Options;
 use crate::evidence::sort_by_invocation;
 use crate::finding::{Arrow, Relation, Witness};
 use crate::history::{Operation, Outcome, Time};
-use crate::limits::Limits;
+use crate::limits::{Limits, Spent};
 use crate::minimise::minimise;
 use crate::model::{self, Model, Parsed};
 use crate::words::{NOT_MINIMAL, as_sentence, count, few};
@@ -31,6 +33,10 @@ const STEPS: (u64, u64) = (10_000, 100_000);
 
 /// The same of a witness that begins where nothing was in flight: there is less to ask about.
 const STEPS_SINCE: (u64, u64) = (50_000, 500_000);
+
+/// For all questions together, a step counts once more for so many operations in flight. Forgotten operations stay in
+/// flight, so the time would otherwise grow with the history.
+const WIDTH_PER_STEP: usize = 32;
 
 /// How many operations, the nearest to where it failed, are tried alone.
 const ALONE: usize = 32;
@@ -61,12 +67,7 @@ pub(super) fn witness<M: Model>(
 ) -> Witness {
     let mut model = model.clone();
     let beginning = Start { time: Time(0), states: vec![model.initial()] };
-    let mut loose = Vec::with_capacity(parsed.len());
-    for parsed in parsed {
-        // It was parsed before, and what is not known of it now is only left out.
-        let forgotten = forgotten(operations[parsed.source as usize]);
-        loose.push(model.action(&forgotten).unwrap_or_default());
-    }
+    let loose = loose_actions(&mut model, parsed, operations);
     let mut questions = Questions {
         model,
         strict: parsed,
@@ -92,6 +93,26 @@ pub(super) fn witness<M: Model>(
     excerpt.unwrap_or_else(|| questions.say(&kept))
 }
 
+/// The position and the action of each operation that may have done something if it is forgotten. Equal actions are
+/// adjacent, so that the walk can skip them.
+fn loose_actions<M: Model>(
+    model: &mut M,
+    parsed: &[Parsed<M::Action>],
+    operations: &[&Operation],
+) -> Vec<(usize, M::Action)> {
+    let mut first_places = FxHashMap::default();
+    let mut loose = Vec::new();
+    for (place, parsed) in parsed.iter().enumerate() {
+        // It was parsed before, and what is not known of it now is only left out.
+        if let Ok(Some(action)) = model.action(&forgotten(operations[parsed.source as usize])) {
+            first_places.entry(action.clone()).or_insert(place);
+            loose.push((place, action));
+        }
+    }
+    loose.sort_by_cached_key(|(_, action)| first_places[action]);
+    loose
+}
+
 fn forgotten(operation: &Operation) -> Operation {
     Operation { outcome: Outcome::Info, complete: None, error: None, ..operation.clone() }
 }
@@ -101,8 +122,7 @@ fn forgotten(operation: &Operation) -> Operation {
 struct Questions<'a, M: Model> {
     model: M,
     strict: &'a [Parsed<M::Action>],
-    /// What each operation may have done if it is forgotten.
-    loose: Vec<Option<M::Action>>,
+    loose: Vec<(usize, M::Action)>,
     operations: &'a [&'a Operation],
     options: &'a Options<'a>,
     start: Start<M::State>,
@@ -198,14 +218,13 @@ impl<M: Model> Questions<'_, M> {
     fn ask(&mut self, kept: &[u32]) -> (Timeline<M::Action>, Walked<M::State>) {
         let mut is_kept = vec![false; self.strict.len()];
         kept.iter().for_each(|place| is_kept[*place as usize] = true);
-        let mut parsed = Vec::new();
-        for (place, strict) in self.strict.iter().enumerate() {
-            if self.is_past(strict) || strict.invoke > self.until {
-                continue;
-            }
-            if is_kept[place] {
-                parsed.push(strict.clone());
-            } else if let Some(action) = &self.loose[place] {
+        let is_shown = |strict: &Parsed<_>| !self.is_past(strict) && strict.invoke <= self.until;
+        let known =
+            self.strict.iter().zip(&is_kept).filter(|(it, is_kept)| **is_kept && is_shown(it));
+        let mut parsed = Vec::from_iter(known.map(|(strict, _)| strict.clone()));
+        for (place, action) in &self.loose {
+            let strict = &self.strict[*place];
+            if !is_kept[*place] && is_shown(strict) {
                 parsed.push(Parsed {
                     action: action.clone(),
                     invoke: self.start.time,
@@ -217,17 +236,22 @@ impl<M: Model> Questions<'_, M> {
         }
         self.model.settle(&parsed);
         let timeline = Timeline::new(&self.model, &parsed);
+        // The walk of such a model charges for its width itself.
+        let width = if M::DEFERS_UNANSWERED { 0 } else { timeline.width() };
+        let weight = (1 + width / WIDTH_PER_STEP) as u64;
         let limits = self.options.limits;
-        let steps = self.left.0.min(self.left.1).min(limits.steps);
+        let steps = self.left.0.min(self.left.1.div_ceil(weight)).min(limits.steps);
         let mut budget = Budget::new(Limits { steps, ..limits });
         let walked = super::walk(&self.model, &timeline, &mut budget, &self.start.states);
-        self.left.1 -= budget.used;
+        self.left.1 = self.left.1.saturating_sub(budget.used.saturating_mul(weight));
         (timeline, walked)
     }
 
     /// Whether these refute, all others forgotten; not, if it takes too long to know.
     fn is_refuted(&mut self, kept: &[u32]) -> bool {
-        let ending = self.ask(kept).1.ending;
+        // Even a question without steps takes linear time, and the minimisation would ask one for each candidate.
+        let has_steps = self.left.1 > 0;
+        let ending = if has_steps { self.ask(kept).1.ending } else { Ending::Spent(Spent::Steps) };
         let is_refuted = ending == Ending::Stuck;
         if is_refuted && kept.len() < self.smallest.len() {
             self.smallest = kept.to_vec();

@@ -121,6 +121,18 @@ fn operation(index: u64, f: &str, (input, output): (Value, Value), at: (u64, u64
     }
 }
 
+#[test]
+fn a_counter_that_is_never_idle_has_a_minimal_counterexample() {
+    const ADDS: u64 = 1_500;
+    let add = |it| operation(it, "add", (Value::Int(1), Value::Int(1)), (10 * it, 10 * it + 15));
+    let mut operations = Vec::from_iter((0..ADDS).map(add));
+    operations.extend([read(1_400, (13_990, 13_995)), read(1, (14_500, 14_505))]);
+    let operations = Vec::from_iter(&operations);
+    let result = search::check::<Counter>(&operations, &Options::default());
+    let witness = result.validity.witness().unwrap();
+    assert!(witness.is_minimal() && witness.operations.len() == 3, "{}", witness.sentence);
+}
+
 fn write(value: i64, at: (u64, u64)) -> Operation {
     operation(value as u64, "write", (Value::Int(value), Value::Int(value)), at)
 }

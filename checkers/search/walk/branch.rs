@@ -80,7 +80,8 @@ impl<M: Model, S: Slots> Walk<'_, '_, M, S> {
             (std::mem::take(&mut self.pending), std::mem::take(&mut self.related));
         pending.clear();
         related.clear();
-        self.in_flight.each_without(&configuration.effective, |slot| {
+        // Rule 3 tries only the first of equal operations, and a second one is enough to enable it.
+        self.in_flight.each_distinct_without(&configuration.effective, &self.repeated, |slot| {
             if slot != due.slot {
                 pending.push(self.open[slot as usize]);
             }
@@ -107,6 +108,9 @@ impl<M: Model, S: Slots> Walk<'_, '_, M, S> {
     fn is_enabled(&self, configuration: &Configuration<S>, unanswered: &Candidate) -> bool {
         let state = self.states.state(configuration.state);
         let action = self.timeline.action(unanswered);
+        if self.model.is_futile(state, action) {
+            return false;
+        }
         self.related.iter().any(|id| {
             let other = &self.timeline.candidates[*id as usize];
             other.slot != unanswered.slot
