@@ -24,6 +24,8 @@ pub struct Options<'o> {
     /// What the times are; only for the sentences.
     pub clock: Clock,
     pub limits: Limits<'o>,
+    /// Whether a search may report the operations near a violation, and save the time for a minimal counterexample.
+    pub accepts_excerpt: bool,
 }
 
 /// How a check looks at a history.
@@ -72,7 +74,10 @@ impl Checker {
 
     /// Checks the whole history on this thread.
     pub fn run(&self, history: &History, options: &Options<'_>) -> Finding {
-        self.in_process_order(history, options, &|history| match self.for_history(history).scope {
+        self.in_process_order(history, options, &|history, options| match self
+            .for_history(history)
+            .scope
+        {
             Scope::Whole(check) => check(history, options),
             Scope::Key(check_key) => {
                 keys::check_each(self.check, history, |operations| check_key(operations, options))
@@ -87,10 +92,10 @@ impl Checker {
         &self,
         history: &History,
         options: &Options<'_>,
-        check: &dyn Fn(&History) -> Finding,
+        check: &dyn Fn(&History, &Options<'_>) -> Finding,
     ) -> Finding {
         match ladder::has_checker(self) {
-            true => check(history),
+            true => check(history, options),
             false => ties::decide(history, options, check),
         }
     }

@@ -46,7 +46,7 @@ impl<'a> Asked<'a> {
     /// For the models that depend on real time.
     fn in_process_order(&self, ask: fn(&Self, &History) -> Answered) -> Answered {
         let exercised = Cell::new(false);
-        let finding = ties::decide(self.history, self.options, &|history| {
+        let finding = ties::decide(self.history, self.options, &|history, _| {
             let answered = ask(self, history);
             exercised.set(exercised.get() || answered.exercised);
             answered.finding

@@ -33,6 +33,7 @@
 //! Kafka allows the following, so none of it is a violation:
 //!
 //! - Offsets without a value. Transaction markers use them.
+//! - Messages below the offset that a poll asked for. A broker returns whole batches.
 //! - Unpolled messages at the end of a log, if no later poll reached the end. They are counted as unseen.
 //! - A client may start anywhere in a newly assigned key, unless the `assign` has `:seek-to-beginning?
 //!   true`. In a key that stays assigned it continues, or returns to the first offset: Jepsen's text
@@ -67,6 +68,7 @@ mod ending;
 mod explain;
 mod messages;
 mod premature;
+mod ranks;
 mod tail;
 #[cfg(test)]
 mod tests;
@@ -81,6 +83,7 @@ use crate::history::{History, Outcome};
 use crate::words::{count, thousands};
 use ending::Fate;
 use messages::{Messages, Polled, Step};
+pub(crate) use ranks::ranks;
 
 /// Nothing sent is lost, duplicated, reordered or skipped.
 pub const LOG: Checker = Checker {

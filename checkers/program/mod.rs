@@ -80,7 +80,7 @@ pub fn check(
     options: &Options<'_>,
 ) -> Result<Finding, String> {
     let (transport, failure) = (RefCell::new(transport), OnceCell::new());
-    let finding = ties::decide(history, options, &|history| {
+    let finding = ties::decide(history, options, &|history, options| {
         check_once(history, header, *transport.borrow_mut(), options).unwrap_or_else(|error| {
             failure.get_or_init(|| error);
             // It is unknown, which ends the search for an order.

@@ -248,21 +248,19 @@ fn search_part<M: Model>(
             report.violations += 1;
             if !report.validity.is_invalid() {
                 let until = timeline.time(walked.furthest).unwrap_or(Time::MAX);
-                let excerpt =
-                    M::DEFERS_UNANSWERED.then(|| excerpt::<M>(&timeline, &walked, operations));
+                let may_be_excerpt = M::DEFERS_UNANSWERED || options.accepts_excerpt;
+                let mut excerpt =
+                    may_be_excerpt.then(|| excerpt::<M>(&timeline, &walked, operations)).flatten();
                 let base = walked.base.and_then(|base| {
                     let time = timeline.time(base.moment.checked_sub(1)?)?;
                     Some(Start { time, states: base.states })
                 });
                 drop(timeline);
-                let witness = witness::witness(
-                    &model,
-                    &parsed,
-                    operations,
-                    (until, base),
-                    (options, budget.used),
-                    excerpt.flatten(),
-                );
+                let accepted = excerpt.take_if(|_| options.accepts_excerpt);
+                let witness = accepted.unwrap_or_else(|| {
+                    let effort = (options, budget.used);
+                    witness::witness(&model, &parsed, operations, (until, base), effort, excerpt)
+                });
                 report.validity = Validity::Invalid { witness: Box::new(witness) };
             }
         }

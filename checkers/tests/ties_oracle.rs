@@ -8,11 +8,11 @@ use rand::seq::SliceRandom;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Value as Json, json};
-use splitbrain_checkers::checker::Options;
+use splitbrain_checkers::checker::{Options, Scope};
 use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::format::{self, Mapping, Order};
 use splitbrain_checkers::history::History;
-use splitbrain_checkers::registry;
+use splitbrain_checkers::{keys, notation, registry};
 
 use crate::tier;
 
@@ -24,15 +24,17 @@ enum Object {
     Queue,
     Set,
     Counter,
+    String,
 }
 
 impl Object {
     fn models(self) -> &'static [&'static str] {
         match self {
-            Object::Register => &["register", "cas-register", "ladder"],
+            Object::Register => &["register", "cas-register", "ladder", "multi-register"],
             Object::Queue => &["fifo-queue"],
             Object::Set => &["linearizable-set"],
             Object::Counter => &["linearizable-counter"],
+            Object::String => &["append-string"],
         }
     }
 
@@ -41,6 +43,7 @@ impl Object {
             (Object::Register, true) => "write",
             (Object::Queue, true) => "enqueue",
             (Object::Queue, false) => "dequeue",
+            (Object::String, true) => "append",
             (_, true) => "add",
             (_, false) => "read",
         }
@@ -57,6 +60,7 @@ impl Object {
             Object::Queue => json!(state.pop_front()),
             Object::Set => json!(state.iter().collect::<std::collections::BTreeSet<_>>()),
             Object::Counter => json!(state.iter().sum::<i64>()),
+            Object::String => json!(String::from_iter(state.iter().map(i64::to_string))),
         }
     }
 }
@@ -198,8 +202,9 @@ fn coarse_clocks_give_the_verdict_of_a_search_that_knows_each_process() {
     let draws = tier::size(1_000, 20_000);
     for seed in 0..draws {
         let random = &mut ChaCha8Rng::seed_from_u64(seed);
-        let object =
-            [Object::Register, Object::Queue, Object::Set, Object::Counter][seed as usize % 4];
+        let objects =
+            [Object::Register, Object::Queue, Object::Set, Object::Counter, Object::String];
+        let object = objects[seed as usize % objects.len()];
         let size = [(1, 5), (2, 4), (3, 3), (4, 2)][random.random_range(0..4)];
         let is_broken = random.random_bool(0.6);
         let mut calls = generate(object, size, is_broken, random);
@@ -252,14 +257,14 @@ fn a_long_correct_history_of_a_coarse_clock_is_valid() {
 }
 
 /// The operations that a check of the history visits, per operation, and its result.
-fn effort(history: &History) -> (usize, Validity) {
-    let (register, visited) = (registry::find("register").unwrap(), Cell::new(0));
-    let finding = register.in_process_order(history, &Options::default(), &|part| {
+fn effort(model: &str, history: &History) -> (usize, Validity) {
+    let (checker, visited) = (registry::find(model).unwrap(), Cell::new(0));
+    let finding = checker.in_process_order(history, &Options::default(), &|part, options| {
         visited.set(visited.get() + part.operations.len());
-        // With a process for each operation, the checker finds no ties of its own.
-        let mut part = part.clone();
-        part.operations.iter_mut().for_each(|it| it.process = it.index);
-        register.run(&part, &Options::default())
+        match checker.scope {
+            Scope::Whole(check) => check(part, options),
+            Scope::Key(check) => keys::check_each(checker.check, part, |it| check(it, options)),
+        }
     });
     (visited.get() / history.operations.len(), finding.validity)
 }
@@ -270,11 +275,131 @@ fn the_search_for_an_order_is_linear_in_the_length_of_the_history() {
         let random = &mut ChaCha8Rng::seed_from_u64(1);
         let mut calls = generate(Object::Register, (8, each), false, random);
         round(&mut calls, 50);
-        let (effort, validity) = effort(&Layout::Rows.read(Object::Register, &calls, random));
+        let (effort, validity) =
+            effort("register", &Layout::Rows.read(Object::Register, &calls, random));
         assert_eq!(validity, Validity::Valid);
         effort
     });
     assert!(short > 2 && long < 3 * short, "{short} and {long} visits of each operation");
+}
+
+/// A correct history of a coarse clock. `act` gets the calls in their true order, and returns each in the notation.
+fn written_by(each: usize, mut act: impl FnMut(&Call) -> String) -> History {
+    let mut calls = generate(Object::Register, (8, each), false, &mut ChaCha8Rng::seed_from_u64(4));
+    calls.retain(|call| call.end.is_some());
+    round(&mut calls, 50);
+    let mut lines = Vec::from_iter(calls.iter().map(|call| {
+        let (process, start, end) = (call.process, call.start, call.end.unwrap());
+        ((start, process), format!("{process} {} {start}..{end}\n", act(call)))
+    }));
+    lines.sort_by_key(|(order, _)| *order);
+    notation::history(&String::from_iter(lines.into_iter().map(|(_, line)| line)))
+}
+
+fn appends(each: usize) -> History {
+    let mut strings = [const { String::new() }; KEYS];
+    written_by(each, |&Call { key, update, .. }| {
+        let Some(value) = update else { return format!("get@k{key} -> \"{}\"", strings[key]) };
+        let f = if value % 10 == 0 { "put" } else { "append" };
+        if f == "put" {
+            strings[key].clear();
+        }
+        strings[key] += &format!("x{value}");
+        format!("{f}@k{key} x{value}")
+    })
+}
+
+fn transactions(each: usize) -> History {
+    let mut values = [const { None }; KEYS];
+    written_by(each, |&Call { key, update, .. }| {
+        let read = values[1 - key].map_or("nil".to_owned(), |it: i64| it.to_string());
+        let write = update.map(|value| format!("[w {key} {value}]")).unwrap_or_default();
+        values[key] = update.or(values[key]);
+        format!("txn [[r {0} nil] {write}] -> [[r {0} {read}] {write}]", 1 - key)
+    })
+}
+
+/// The results have the store's `revision`, or the key's `version`.
+fn versioned(each: usize, field: &str) -> History {
+    let mut versions = [0; KEYS];
+    written_by(each, |&Call { key, update, .. }| {
+        versions[key] += u64::from(update.is_some());
+        let revision = 1 + versions.iter().sum::<u64>();
+        let number = if field == "revision" { revision } else { versions[key] };
+        match (update, versions[key]) {
+            (Some(_), _) => format!("kv-put@k{key} {{:value a}} -> {{:{field} {number}}}"),
+            (None, 0) => format!("kv-get@k{key} {{}} -> {{:value nil}}"),
+            (None, _) => format!("kv-get@k{key} {{}} -> {{:value a :{field} {number}}}"),
+        }
+    })
+}
+
+fn stacked(each: usize) -> History {
+    let mut stack = Vec::new();
+    written_by(each, |call| match call.update {
+        Some(value) => {
+            stack.push(value);
+            format!("push {value}")
+        }
+        None => stack.pop().map_or("pop -> nil".to_owned(), |value| format!("pop -> {value}")),
+    })
+}
+
+/// A poll asks for the last message.
+fn logged(each: usize) -> History {
+    let mut length = 0;
+    written_by(each, |call| {
+        let is_send = call.update.is_some() || length == 0;
+        length += u64::from(is_send);
+        let last = length - 1;
+        match is_send {
+            true => format!("send@k {last} -> [{last} {last}]"),
+            false => format!("poll@k {last} -> [[{last} {last}]]"),
+        }
+    })
+}
+
+/// Process 0 watches the others, which stop writing before it ends.
+fn watched(each: usize) -> History {
+    let (mut revision, mut receives, mut pending) = (1, 0, String::new());
+    written_by(each, |call| {
+        receives += usize::from(call.process == 0);
+        match (call.process, receives) {
+            (0, 1) => format!("watch@p 2 -> {revision}"),
+            (0, _) => format!("receive@p -> [[events [{}]]]", std::mem::take(&mut pending)),
+            _ if receives + 2 >= each => "progress@p".to_owned(),
+            _ => {
+                revision += 1;
+                pending += &format!("[{revision} a {revision}]");
+                format!("put@p [[a {revision}]] -> [{revision} []]")
+            }
+        }
+    })
+}
+
+#[test]
+fn the_search_for_an_order_is_linear_for_models_that_depend_on_the_past() {
+    type Generator = fn(usize) -> History;
+    let models: [(&str, Generator); 7] = [
+        ("append-string", appends),
+        ("multi-register", transactions),
+        ("versioned-kv", |each| versioned(each, "version")),
+        ("versioned-kv", |each| versioned(each, "revision")),
+        ("watch", watched),
+        ("stack", stacked),
+        ("log", logged),
+    ];
+    for (model, history) in models {
+        let [short, long] = [200, 1_000].map(|each| {
+            let (effort, validity) = effort(model, &history(each));
+            assert_eq!(validity, Validity::Valid, "{model}");
+            effort
+        });
+        assert!(
+            short > 2 && long < 2 * short,
+            "{model}: {short} and {long} visits of each operation"
+        );
+    }
 }
 
 #[test]

@@ -8,7 +8,8 @@
 //! That search uses the checker as its theory solver, as lazy SMT does (Barrett and others, "Satisfiability modulo
 //! theories", 2009). Each counterexample rules out a part of an order, and the next order avoids all those parts.
 //! It relies on one property of a model: a violation remains one if more operations precede each other.
-//! Each attempt checks the whole history, so a long one is first ordered in short windows.
+//! Each attempt checks the whole history, so it is first ordered by its revisions or offsets, or in short windows.
+//! Each violation that spans several windows, as in a long queue, still takes a few checks of the whole history.
 //!
 //! [`Checker::run`](crate::checker::Checker::run) and the [ladder](crate::ladder) do this. The functions of a single
 //! checker's module do not.
@@ -17,16 +18,20 @@ mod explain;
 mod layout;
 mod orders;
 mod past;
+mod ranks;
 mod windows;
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use crate::checker::Options;
 use crate::finding::{Finding, Witness};
 use crate::history::History;
 use crate::limits::{Budget, Spent};
+use crate::minimise::minimise;
 pub(crate) use layout::Ties;
 use orders::Orders;
+pub(crate) use ranks::Rank;
 
 /// The limit of the search. A check takes one step for each operation.
 const STEPS: u64 = 50_000_000;
@@ -46,38 +51,59 @@ pub fn in_only_order(history: &History) -> Option<Cow<'_, History>> {
 pub(crate) fn decide(
     history: &History,
     options: &Options<'_>,
-    check: &dyn Fn(&History) -> Finding,
+    check: &dyn Fn(&History, &Options<'_>) -> Finding,
 ) -> Finding {
-    let Some(ties) = Ties::of(history) else { return check(history) };
-    let first = check(&ties.in_recorded_order());
+    let Some(ties) = Ties::of(history) else { return check(history, options) };
+    // Most counterexamples only steer the search, and minimising one can take as long as thousands of checks.
+    let with_excerpts = Options { accepts_excerpt: true, ..options.clone() };
+    let attempt = &|history: &History| check(history, &with_excerpts);
+    let first = attempt(&ties.in_recorded_order());
     if !first.validity.is_invalid() {
         return first;
     }
     // A violation that needs no tie has the checker's own explanation.
-    let unordered = check(history);
+    let unordered = check(history, options);
     if unordered.validity.is_invalid() {
         return unordered;
     }
     let budget = Budget::new(options.limits);
-    let (ties, first) = match windows::presort(&ties, check, &budget) {
+    let presorted = ranks::presort(&ties).or_else(|| windows::presort(&ties, attempt, &budget));
+    let (ties, first) = match presorted {
         Some(sorted) => {
-            let first = check(&sorted.in_recorded_order());
+            let first = attempt(&sorted.in_recorded_order());
             (sorted, first)
         }
         None => (ties, first),
     };
-    match Search::new(&ties, check, budget.apart(STEPS)).run(first.clone()) {
+    let explained = |Proof { part, finding }| {
+        let again = is_excerpt(&finding).then(|| check(&ties.apply(&part), options));
+        again.filter(|it| it.validity.is_invalid()).unwrap_or(finding)
+    };
+    match Search::new(&ties, attempt, budget.apart(STEPS)).run(first.clone()) {
         Ok(Decision::Possible(finding, _)) => finding,
-        Ok(Decision::Impossible(proofs)) => explain::violation(&ties, proofs, options.clock),
+        Ok(Decision::Impossible(proofs)) => {
+            explain::violation(&ties, proofs.into_iter().map(explained).collect(), options.clock)
+        }
         Err(spent) => explain::undecided(&ties, first, spent),
     }
+}
+
+fn is_excerpt(finding: &Finding) -> bool {
+    finding.validity.witness().is_some_and(|witness| !witness.is_minimal())
 }
 
 enum Decision {
     /// With the order that gives it.
     Possible(Finding, Vec<usize>),
     /// Every order has the violation of one of these.
-    Impossible(Vec<Finding>),
+    Impossible(Vec<Proof>),
+}
+
+/// A part of an order that has a violation by itself.
+#[derive(Clone)]
+struct Proof {
+    part: Vec<usize>,
+    finding: Finding,
 }
 
 struct Search<'s> {
@@ -98,12 +124,14 @@ impl<'s> Search<'s> {
         let mut proofs = Vec::new();
         while let Some(witness) = finding.validity.witness() {
             let order = orders.current();
-            let (needed, proof) = match self.narrow(order, witness)? {
-                Some(narrowed) => narrowed,
-                None => (order.to_vec(), finding),
+            let proof = match self.narrow(order, witness)? {
+                Some(proof) if witness.is_minimal() => proof,
+                Some(proof) => self.minimised(proof)?,
+                None => self.minimised(Proof { part: order.to_vec(), finding })?,
             };
+            let core = orders.forbid(&proof.part, &self.budget)?;
             proofs.push(proof);
-            if let Some(core) = orders.forbid(&needed, &self.budget)? {
+            if let Some(core) = core {
                 let proofs = core.into_iter().map(|number| proofs[number].clone());
                 return Ok(Decision::Impossible(proofs.collect()));
             }
@@ -112,20 +140,30 @@ impl<'s> Search<'s> {
         Ok(Decision::Possible(finding, orders.current().to_vec()))
     }
 
-    /// A part of the order that has a violation by itself. A counterexample only suggests the part, because it may
-    /// rest on operations that it does not list.
-    fn narrow(
-        &self,
-        order: &[usize],
-        witness: &Witness,
-    ) -> Result<Option<(Vec<usize>, Finding)>, Spent> {
+    /// A counterexample only suggests the part, because it may rest on operations that it does not list.
+    fn narrow(&self, order: &[usize], witness: &Witness) -> Result<Option<Proof>, Spent> {
         for part in self.ties.parts_around(order, &witness.operations) {
             let finding = self.check(&part)?;
             if finding.validity.is_invalid() {
-                return Ok(Some((part, finding)));
+                return Ok(Some(Proof { part, finding }));
             }
         }
         Ok(None)
+    }
+
+    /// Drops the transitions that the violation does not need. A shorter part rules out more orders.
+    fn minimised(&self, proof: Proof) -> Result<Proof, Spent> {
+        let part_at = |slots: &[usize]| {
+            let ascending = BTreeSet::from_iter(slots);
+            Vec::from_iter(ascending.into_iter().map(|it| proof.part[*it]))
+        };
+        // At a limit, claiming a violation ends the minimisation soonest. The result is checked anyway.
+        let needed = minimise(&Vec::from_iter(0..proof.part.len()), &mut |slots| {
+            self.check(&part_at(slots)).map_or(true, |it| it.validity.is_invalid())
+        });
+        let part = part_at(&needed);
+        let finding = self.check(&part)?;
+        Ok(if finding.validity.is_invalid() { Proof { part, finding } } else { proof })
     }
 
     fn check(&self, order: &[usize]) -> Result<Finding, Spent> {
@@ -193,6 +231,24 @@ mod tests {
         let witness = finding.validity.witness().unwrap();
         assert_eq!(witness.operations, notation::history(CROSSED).operations);
         assert!(witness.sentence.contains("events at 5 ns"), "{}", witness.sentence);
+    }
+
+    #[test]
+    fn ranks_hide_no_violation() {
+        let versions = "0 kv-put@x {:value a} -> {:version 1} 0..5 \n 0 kv-get@y {} -> {:version 0} 5..9
+                        1 kv-put@y {:value a} -> {:version 1} 0..5 \n 1 kv-get@x {} -> {:version 0} 5..9";
+        assert!(check("versioned-kv", versions).validity.is_invalid());
+        let foreseen = "0 watch@k 5 -> 4 0..1 \n 0 receive@k -> [[events [[5 a 1]]]] 2..5
+                        0 put@k [[a 1]] -> [5 []] 5..9";
+        assert!(check("watch", foreseen).validity.is_invalid());
+    }
+
+    #[test]
+    fn a_search_reports_a_minimal_counterexample_and_not_its_excerpt() {
+        let lines = format!("0 write 7 1..2 \n 0 write 8 3..4 \n {STALE}");
+        let finding = check("multi-register", &lines);
+        let witness = finding.validity.witness().unwrap();
+        assert!(witness.is_minimal() && witness.operations.len() == 3, "{witness:?}");
     }
 
     #[test]

@@ -19,10 +19,10 @@ const OVERLAP: (usize, usize) = (32, 6);
 const LENGTH: usize = 4;
 /// A history of fewer windows is searched quickly as a whole.
 const FEWEST_WINDOWS: usize = 4;
-const STEPS_PER_WINDOW: u64 = 200_000;
+const STEPS_PER_WINDOW: u64 = 2_000_000;
 /// How often the operations of a counterexample are removed from a window that is invalid in every order.
 const MOST_REMOVALS: usize = 24;
-/// After so many windows in a row without an order, the model probably depends on more of the past, as a watch does.
+/// After so many windows in a row without an order, the model probably depends on more of the past.
 const MOST_FAILURES: usize = 8;
 
 type Check<'c> = &'c dyn Fn(&History) -> Finding;
@@ -67,15 +67,15 @@ impl<'h> Window<'h> {
     fn around(whole: &'h History, transitions: &[Transition], past: &Past<'h>) -> Window<'h> {
         let begun = transitions.iter().map(|it| it.begun);
         let (first, last) = (begun.clone().min().unwrap_or(0), begun.max().unwrap_or(0));
-        let own = Vec::from_iter((first..=last).chain(transitions.iter().map(|it| it.ended)));
+        let own = BTreeSet::from_iter((first..=last).chain(transitions.iter().map(|it| it.ended)));
         let context = past.context(&own);
-        let positions = BTreeSet::from_iter(own.iter().chain(&context.positions).copied());
-        Window { whole, positions: Vec::from_iter(positions), context }
+        let positions = own.union(&context.positions).copied().collect();
+        Window { whole, positions, context }
     }
 
     fn history(&self) -> History {
         let operations =
-            self.positions.iter().map(|it| self.context.rebased(&self.whole.operations[*it]));
+            self.positions.iter().map(|it| self.context.adapted(*it, &self.whole.operations[*it]));
         History { operations: operations.collect(), nemesis: Vec::new(), end: self.whole.end }
     }
 

@@ -46,6 +46,7 @@ mod display;
 mod lookahead;
 mod model;
 mod parse;
+mod ranks;
 mod store;
 
 use std::borrow::Cow;
@@ -60,6 +61,7 @@ use crate::search;
 use crate::words::count;
 pub(crate) use display::describe;
 use model::VersionedKv;
+pub(crate) use ranks::ranks;
 
 /// The checker `versioned-kv`.
 pub const VERSIONED_KV: Checker = Checker {

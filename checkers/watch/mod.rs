@@ -81,6 +81,7 @@ use crate::checker::{Checker, Options, Scope};
 use crate::finding::{Finding, Validity};
 use crate::history::{History, Operation, Outcome, Value};
 use crate::keys::{self, KeyResult};
+use crate::ties::Rank;
 use crate::words::{count, error_text, place, thousands};
 pub use delay::{Delay, delays};
 use parse::Prefix;
@@ -106,6 +107,17 @@ pub(crate) fn returns_revision(operation: &Operation) -> bool {
     let is_write = parse::is_write(operation) && matches!(operation.input, Value::List(_));
     operation.outcome == Outcome::Ok
         && (operation.f.as_str() == "watch" || (is_write && operation.output != operation.input))
+}
+
+/// One for each operation, or `None` without a watcher. The model depends on real time only where a write begins after
+/// a watcher's operation has ended, so the writes rank first.
+pub(crate) fn ranks(operations: &[Operation]) -> Option<Vec<Option<Rank>>> {
+    let rank = |operation: &Operation| {
+        let place = u64::from(!parse::is_write(operation));
+        Some(Rank { scope: None, least: place, most: place })
+    };
+    let has_watcher = operations.iter().any(|it| it.f.as_str() == "watch");
+    has_watcher.then(|| operations.iter().map(rank).collect())
 }
 
 /// Totals over all prefixes.

@@ -141,7 +141,7 @@ fn decide(
 ) -> Finding {
     let finding = within(time, options.limits, |limits| {
         let options = Options { clock: reading.clock, limits, ..options.clone() };
-        checker.in_process_order(&reading.history, &options, &|history| check(history, &options))
+        checker.in_process_order(&reading.history, &options, check)
     });
     finish(reading, finding)
 }

@@ -316,6 +316,7 @@ fn options(arguments: &CheckArgs, clock: Clock) -> Options<'static> {
         isolation: arguments.isolation,
         clock,
         limits: limits(arguments),
+        ..Options::default()
     }
 }
 
