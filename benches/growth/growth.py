@@ -21,6 +21,7 @@ from histories import (
     TICKS,
     Row,
     arranged,
+    logged,
     simulate,
     with_anomaly,
 )
@@ -64,8 +65,12 @@ class Bench:
         return name
 
     def check(self, model: str, form: str, is_valid: bool, clock: str, order: str, size: int) -> list[str]:
-        rows = arranged(history(OBJECTS[model], is_valid, size), TICKS[clock], order)
-        file = self.write("history", (ROW_FORMATS | EVENT_FORMATS)[form](rows))
+        rows = history(OBJECTS[model], is_valid, size)
+        if form in EVENT_FORMATS:
+            text = EVENT_FORMATS[form](logged(rows, TICKS[clock]))
+        else:
+            text = ROW_FORMATS[form](arranged(rows, TICKS[clock], order))
+        file = self.write("history", text)
         by_time = ["--order", "time"] if form == "events" else []
         return ["check", file, "--model", model, "--time-limit", "20s", *by_time, *FLAGS.get(model, [])]
 
@@ -103,9 +108,6 @@ class Bench:
         by_rows = product(["register"], list(ROW_FORMATS)[1:], ORDERS)
         by_events = product(["register"], EVENT_FORMATS, ["start"])
         for (model, form, order), is_valid, clock in product([*by_model, *by_rows, *by_events], [True, False], TICKS):
-            # That format has no times, so the order of the events in one tick would count as real.
-            if (form, clock) == ("text", "coarse"):
-                continue
             name = f"check {model} {form} {'valid' if is_valid else 'anomaly'} {clock} by-{order}"
             yield Case(name, partial(self.check, model, form, is_valid, clock, order))
         yield Case("plan statements", self.plan_sql)

@@ -12,6 +12,8 @@ from objects import Call, Object, Source
 
 CLIENTS = 10
 
+Event = dict[str, Any]
+
 
 @dataclass
 class Row:
@@ -45,29 +47,46 @@ def simulate(calls: Object, total: int) -> list[Row]:
         _, source.client, start, end = heapq.heappop(pending)
         rows.append(Row(source.client, start, end, next(stream)))
         heapq.heappush(pending, schedule(source.client, end))
+    # The last operation runs alone, so that it is the only final read with any clock.
+    start = max(row.end for row in rows) + 2 * TICKS["coarse"]
+    rows[-1] = replace(rows[-1], start=start, end=start + TICKS["coarse"])
     return rows
 
 
 def with_anomaly(rows: list[Row]) -> list[Row]:
-    """Late in the history, a refusal succeeds, a balance is wrong, or an operation has the result of an early one."""
-    early = {(row.call.f, row.call.key): row.call for row in reversed(rows) if row.call.result}
+    """Corrupts the latest possible operation, because some models check only the final reads."""
+    rows = sorted(rows, key=ORDERS["start"])
     for position in range(len(rows) - 1, len(rows) // 2, -1):
-        call = rows[position].call
-        old = early.get((call.f, call.key))
-        if call.f in ("acquire", "take") and not call.is_ok:
-            wrong = replace(call, is_ok=True)
-        elif call.f == "read" and isinstance(call.result, dict):
-            wrong = replace(call, result=dict.fromkeys(call.result, 1))
-        elif call.f == "invariant":
-            wrong = replace(call, result=[1, [[["id", 7]]]])
-        elif call.f == "txn":
-            wrong = replace(call, result=[[f, key, None if f == "r" else value] for f, key, value in call.result])
-        elif old and old.result != call.result and (call.argument != call.result or call.f == "echo"):
-            wrong = replace(call, result=old.result)
-        else:
-            continue
-        return [*rows[:position], replace(rows[position], call=wrong), *rows[position + 1 :]]
-    return rows
+        wrong = corrupted(rows[position], rows[:position])
+        if wrong and wrong != rows[position].call:
+            return [*rows[:position], replace(rows[position], call=wrong), *rows[position + 1 :]]
+    raise ValueError("no operation can be corrupted; add a case to `corrupted`")
+
+
+def corrupted(row: Row, earlier: list[Row]) -> Call | None:
+    """The call with a result that every model of its object forbids. `None` or the same call if it has none."""
+    call, result = row.call, row.call.result
+    if not call.is_ok:
+        return replace(call, is_ok=True) if call.f in ("acquire", "take") else None
+    if call.f == "invariant":
+        return replace(call, result=[1, [[["id", 7]]]])
+    if call.f == "read" and isinstance(result, dict):
+        return replace(call, result=dict.fromkeys(result, 1))
+    if call.f in ("read", "poll") and isinstance(result, list):
+        return replace(call, result=result[1:]) if len(result) > 1 else None
+    if call.f == "txn" and result[-1][0] != "r":
+        return replace(call, result=[[f, key, None if f == "r" else value] for f, key, value in result])
+    if call.f == "txn":
+        # An earlier transaction saw only one of two writes, and this one sees only the other.
+        (_, one, first), (_, other, second) = result
+        is_fork = first != second and any(it.call == call for it in earlier)
+        return replace(call, result=[["r", one, second], ["r", other, first]]) if is_fork else None
+    if not result or (call.argument == result and call.f != "echo") or call.f == "put":
+        return None
+    # The client gets its own first result again, which also violates the session guarantees.
+    own = (it.call for it in earlier if (it.client, it.call.f, it.call.key) == (row.client, call.f, call.key))
+    old = next((it.result for it in own if it.result), result)
+    return replace(call, result=old)
 
 
 def arranged(rows: list[Row], tick: int, order: str) -> list[Row]:
@@ -79,34 +98,36 @@ def status(call: Call) -> str:
     return "ok" if call.is_ok else "fail"
 
 
-def events(rows: list[Row]) -> Iterator[dict[str, Any]]:
+def events(rows: list[Row]) -> Iterator[Event]:
     for row in rows:
         shared = {"process": row.client, "f": row.call.f} | ({"key": row.call.key} if row.call.key else {})
         yield shared | {"type": "invoke", "value": row.call.argument, "time": row.start}
         yield shared | {"type": status(row.call), "value": row.call.result, "time": row.end}
 
 
-def timed_events(rows: list[Row]) -> list[dict[str, Any]]:
-    return sorted(events(rows), key=lambda event: event["time"])
+def logged(rows: list[Row], tick: int) -> list[Event]:
+    """The events in their true order, also within a tick, because `check` takes their positions for that order."""
+    ordered = sorted(events(rows), key=lambda event: event["time"])
+    return [event | {"time": event["time"] // tick} for event in ordered]
 
 
 def lines(objects: Iterator[dict[str, Any]] | list[dict[str, Any]]) -> str:
     return "".join(json.dumps(it) + "\n" for it in objects)
 
 
-def edn(rows: list[Row]) -> str:
+def edn(log: list[Event]) -> str:
     def literal(name: str, value: Any) -> str:
         return f":{value}" if name in ("type", "f") else "nil" if value is None else json.dumps(value)
 
-    fields = (" ".join(f":{name} {literal(name, value)}" for name, value in it.items()) for it in timed_events(rows))
+    fields = (" ".join(f":{name} {literal(name, value)}" for name, value in it.items()) for it in log)
     return "".join(f"{{{it}}}\n" for it in fields)
 
 
-def jepsen_text(rows: list[Row]) -> str:
-    def value(event: dict[str, Any]) -> str:
+def jepsen_text(log: list[Event]) -> str:
+    def value(event: Event) -> str:
         return f'["{event["key"]}" {event["value"] or "nil"}]'
 
-    return "".join(f"{it['process']}\t:{it['type']}\t:{it['f']}\t{value(it)}\n" for it in timed_events(rows))
+    return "".join(f"{it['process']}\t:{it['type']}\t:{it['f']}\t{value(it)}\n" for it in log)
 
 
 def table(records: list[dict[str, Any]]) -> str:
@@ -142,11 +163,10 @@ ROW_FORMATS: dict[str, Callable[[list[Row]], str]] = {
     "json-rows": lambda rows: lines(records(rows)),
     "porcupine": porcupine,
 }
-# These are in time order.
-EVENT_FORMATS: dict[str, Callable[[list[Row]], str]] = {
-    "jsonl": lambda rows: lines(timed_events(rows)),
-    "json": lambda rows: json.dumps(timed_events(rows)),
+EVENT_FORMATS: dict[str, Callable[[list[Event]], str]] = {
+    "jsonl": lines,
+    "json": json.dumps,
     "edn": edn,
     "text": jepsen_text,
-    "csv": lambda rows: table(timed_events(rows)),
+    "csv": table,
 }

@@ -66,18 +66,18 @@ def register(source: Source, cas_share: float = 0) -> Iterator[Call]:
 
 
 def container(put: str, take: str, order: Callable[[int], int]) -> Object:
-    """The element with the least `order` leaves first."""
+    """The element with the least `order` leaves first. The last calls find it empty, which exposes a loss."""
 
     def calls(source: Source) -> Iterator[Call]:
         heap: list[tuple[int, int]] = []
         while True:
-            has_room = len(heap) < min(50, source.total - source.number - 1)
+            has_room = len(heap) < min(50, source.total - source.number - 50)
             if has_room and (not heap or source.chance(0.5)):
                 value = next(source.values)
                 heapq.heappush(heap, (order(value), value))
                 yield update(put, None, value)
             else:
-                yield Call(take, result=heapq.heappop(heap)[1]) if heap else Call(take, is_ok=False)
+                yield Call(take, result=heapq.heappop(heap)[1] if heap else None)
 
     return calls
 
