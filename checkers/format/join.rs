@@ -10,6 +10,7 @@ use super::known_errors::KnownErrors;
 use super::names::{NameId, Names};
 use super::order::{Arranged, Basis, JITTER};
 use super::parsed::{Lines, Side};
+use super::timestamp::epoch_note;
 use super::{
     Format, FormatError, Interpretation, Mapping, Order, PackedReading, Problem, ProblemKind,
     Question, Reading,
@@ -96,6 +97,7 @@ pub struct Joiner {
     lines: usize,
     events: u64,
     has_times: bool,
+    first: Time,
     last: Time,
     pace: Pace,
     /// Whether client events say their process; not known before the first.
@@ -131,6 +133,7 @@ impl Joiner {
             lines: 0,
             events: 0,
             has_times: false,
+            first: Time(0),
             last: Time(0),
             pace: Pace::default(),
             say_process: None,
@@ -229,6 +232,9 @@ impl Joiner {
             None if self.has_times => self.last,
             None => Time(index),
         };
+        if self.events == 0 {
+            self.first = time;
+        }
         self.events += 1;
         self.last = time;
         if entry.process == Some(Process::Nemesis) {
@@ -426,6 +432,7 @@ impl Joiner {
         };
         let mut notes = vec![format!("read as {syntax}, ordered by {order}")];
         notes.extend(mapping.note().into_iter().chain(self.annotations.notes(self.seen)));
+        notes.extend(epoch_note(self.first, self.last).filter(|_| clock == Clock::Nanoseconds));
         let mut alternatives = self.annotations.alternatives(self.seen, mapping);
         // Otherwise some events lack their times, and that reading is in time order too.
         if alternatives.iter().all(|it| it.question != Question::Time) {

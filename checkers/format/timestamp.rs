@@ -14,6 +14,8 @@ use crate::verbatim;
 const BILLION: u64 = 1_000_000_000;
 /// In nanoseconds.
 pub(super) const DAY: u64 = 24 * 3_600 * BILLION;
+/// From 2001 to 2255.
+const UNIX_MILLISECONDS: Range<u64> = 1_000 * BILLION..9_000 * BILLION;
 
 /// A time in the unit of its file. A date or a duration is a whole number of nanoseconds.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -140,6 +142,21 @@ pub(super) fn has_unit(value: &Value) -> bool {
     text_of(value).map_or(matches!(value, Value::List(_)), |it| number(it.trim()).is_err())
 }
 
+/// The note for a history whose times are probably Unix milliseconds. They are not converted, because a monotonic clock
+/// of nanoseconds has the same values for two hours after its start.
+pub(super) fn epoch_note(first: Time, last: Time) -> Option<String> {
+    // As nanoseconds, that would be a history of 0.6 s.
+    const WEEK_IN_MILLISECONDS: u64 = 7 * DAY / 1_000_000;
+    let (Time(first), Time(last)) = (first, last);
+    let fits = UNIX_MILLISECONDS.contains(&first) && last.abs_diff(first) < WEEK_IN_MILLISECONDS;
+    fits.then(|| {
+        format!(
+            "times look like Unix milliseconds, but were read as nanoseconds, which affects only \
+             printed times and `staleness`; write the unit after each time, as in {first}ms"
+        )
+    })
+}
+
 /// Whether a text has a time of day, or begins as `31/03/2026` does. Such dates rarely sort as text.
 fn is_like_date(text: &str) -> bool {
     let lengths = Vec::from_iter(text.trim().split(['/', '.', '-', ' ', 'T']).map(str::len));
@@ -216,8 +233,6 @@ fn json_map(text: &str) -> Option<Value> {
 /// milliseconds. The other bits may be random, so they order nothing.
 fn identifier(text: &str) -> Option<u64> {
     const BASE_32: &[u8] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-    // From 2001 to 2255. Another text of this length rarely fits.
-    const MILLISECONDS: Range<u64> = 1_000 * BILLION..9_000 * BILLION;
     let append = |bits: u128, byte: u8| {
         let digit = BASE_32.iter().position(|it| *it == byte.to_ascii_uppercase())?;
         Some(bits.checked_mul(32)? + digit as u128)
@@ -230,7 +245,8 @@ fn identifier(text: &str) -> Option<u64> {
         _ => return None,
     };
     let milliseconds = (bits >> 80) as u64;
-    MILLISECONDS.contains(&milliseconds).then(|| milliseconds * 1_000_000)
+    // Another text of this length rarely fits.
+    UNIX_MILLISECONDS.contains(&milliseconds).then(|| milliseconds * 1_000_000)
 }
 
 /// Rewrites a date with other separators or none, such as `20260228T235946Z`, as in RFC 3339.
@@ -331,6 +347,7 @@ impl Chunk {
 #[cfg(test)]
 mod tests {
     use super::super::tests::read_text;
+    use super::super::{Mapping, read_with};
     use super::*;
 
     fn parse(text: &str) -> Result<Option<(u64, u32)>, NotATime> {
@@ -413,6 +430,23 @@ mod tests {
         assert_eq!(parse_map(&[("millis", 5), ("seconds", 1)]), Err(NotATime));
         let json = verbatim::wrap(r#"{"seconds":"1","nanos":5}"#);
         assert_eq!(Timestamp::parse(&json), Ok(Some(Timestamp::from(BILLION + 5))));
+    }
+
+    #[test]
+    fn unix_milliseconds_get_a_note() {
+        let notes = |start: &str, end: &str| {
+            let rows = format!("op,value,start,end\nwrite,1,{start},{end}\n");
+            let parsed = read_with(rows.as_bytes(), &Mapping::default()).unwrap();
+            parsed.interpretation.notes.join("\n")
+        };
+        assert!(notes("1771520390000", "1771520390004").contains("as in 1771520390000ms"));
+        for (start, end) in [
+            ("1771520390000ms", "1771520390004ms"),
+            ("1771520390000", "1776520390000"),
+            ("1000", "1771520390000"),
+        ] {
+            assert!(!notes(start, end).contains("Unix"), "{start}..{end}");
+        }
     }
 
     #[test]
