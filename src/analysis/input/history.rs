@@ -38,6 +38,9 @@ use splitbrain_support::text::count;
 
 use super::invariants;
 
+/// A history of fewer operations is checked on the calling thread.
+const FEWEST_PARALLEL: usize = 1_000;
+
 /// What an object held before its first operation.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Beginning {
@@ -166,6 +169,10 @@ fn check(
     options: &Options<'_>,
     check_key: &CheckKey<'_>,
 ) -> Finding {
+    // The search for an order of ties checks thousands of short windows, each faster than threads start.
+    if history.operations.len() < FEWEST_PARALLEL {
+        return keys::check_each(name, history, |operations| check_key(operations, options));
+    }
     let keys = keys::split_by_key(history);
     each_key(name, keys, &|operations: &Vec<_>| check_key(operations, options))
 }
