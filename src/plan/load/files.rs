@@ -44,6 +44,13 @@ pub fn find(
     if let Some(found) = built_in(kind) {
         return Some(found);
     }
+    // The message omits the URL, which may have a password.
+    if kind == Kind::Target && written.contains("://") {
+        let accepted =
+            "to test an existing cluster, remove `target` and pass the URL to `--attach`";
+        line.refuse(bytes, "a URL is not a target", accepted);
+        return None;
+    }
     if kind == Kind::Target && compose::has_listed_files(written.as_ref()) {
         let folder = std::path::absolute(written).ok();
         let name = name_of(&Path::new(written).join(compose::DEFAULT_NAMES[0]));
@@ -203,6 +210,15 @@ mod tests {
         let [mistake] = &line.into_mistakes()[..] else { panic!("one mistake") };
         assert_eq!(mistake.place.source.name, written);
         assert_eq!((mistake.place.line(), mistake.place.column()), (2, 5));
+    }
+
+    #[test]
+    fn a_url_leads_to_attach_and_is_not_repeated() {
+        let line = Reader::new(&Source::new("command line", ""));
+        let written = "/workloads/postgres://bob:hunter2@127.0.0.1/shop";
+        assert!(find(&line, &(0..0), written, Kind::Target, &registry(&[])).is_none());
+        let [mistake] = &line.into_mistakes()[..] else { panic!("one mistake") };
+        assert!(mistake.accepted.contains("`--attach`") && !mistake.message.contains("hunter2"));
     }
 
     #[test]

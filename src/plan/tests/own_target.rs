@@ -79,6 +79,7 @@ fn what_makes_no_sense_is_refused_where_it_is_written() {
         (OWN, "other", true, "applies only to the workload's own target"),
         ("target: store\ncontrol: {}\n", "", false, "`control` is empty"),
         ("target: stor\n", "", false, "neither a built-in target nor a file"),
+        ("target: redis://127.0.0.1:6379\n", "", false, "a URL is not a target"),
         ("target: w.yaml\n", "", false, "is a workload, not a target"),
         ("target: store\nset: { mod: single }\n", "", false, "unknown setting `mod`"),
         ("target: store\nset: single\n", "", false, "`set` must be a map, not a string"),
