@@ -206,6 +206,16 @@ fn remarks(systems: &[System]) -> Vec<String> {
     remarks
 }
 
+fn has_unexpected_verdict(row: &Row) -> bool {
+    row.verdicts.iter().any(|tally| !row.expected.contains(&tally.verdict))
+}
+
+/// `expected CP or AP`.
+fn expectation(row: &Row) -> String {
+    let expected: Vec<&str> = row.expected.iter().map(|kind| kind.as_str()).collect();
+    format!("expected {}", expected.join(" or "))
+}
+
 /// What has to be said of a row beside its verdict; empty if nothing has.
 fn remark(row: &Row) -> String {
     let mut remarks = Vec::new();
@@ -215,9 +225,8 @@ fn remark(row: &Row) -> String {
     {
         remarks.push(format!("{cap} in the audit"));
     }
-    if row.verdicts.iter().any(|tally| !row.expected.contains(&tally.verdict)) {
-        let expected: Vec<&str> = row.expected.iter().map(|kind| kind.as_str()).collect();
-        remarks.push(format!("expected {}", expected.join(" or ")));
+    if has_unexpected_verdict(row) {
+        remarks.push(expectation(row));
     }
     if let Some(last) = row.undecided().last() {
         let runs = text::count(row.undecided().count(), "run", "runs");

@@ -12,7 +12,7 @@ use splitbrain_report::sections::labels::State;
 use splitbrain_spec::Behaviour;
 
 use super::isolation::{Words, words};
-use super::{audit, behaved, remark, summary, uncut_in_words};
+use super::{audit, behaved, expectation, has_unexpected_verdict, remark, summary, uncut_in_words};
 use crate::matrix::{Pacelc, Row, System};
 
 const MATRIX_STYLE: &str = include_str!("matrix.css");
@@ -40,6 +40,8 @@ struct Cell<'a> {
     /// Classes of the style sheet.
     style: &'static str,
     remark: String,
+    /// Empty if the remark names the expected verdict, or the row has none.
+    expected: String,
     /// The recipe's note and known counterexample.
     notes: Vec<String>,
     /// The audit's result and its page.
@@ -95,6 +97,7 @@ fn view<'a>(system: &'a System, folder: &Path) -> SystemView<'a> {
         // The audit or the counterexample decides the row if its runs do not have that verdict.
         let audited = verdict.filter(|it| row.verdicts.iter().all(|tally| tally.verdict != *it));
         let style = audited.or(run.map(Summary::behaviour));
+        let shows_expected = !row.expected.is_empty() && !has_unexpected_verdict(row);
         Cell {
             settings: row.label(),
             verdict: audited.map_or_else(|| behaved(row), |verdict| verdict.to_string()),
@@ -103,6 +106,7 @@ fn view<'a>(system: &'a System, folder: &Path) -> SystemView<'a> {
             audit: row.audit().map(|it| (audit::cell(it), address(&it.report, folder))),
             needs_audit: matches!(verdict.and_then(Behaviour::kind), Some(Kind::CP | Kind::CHalts)),
             remark: remark(row),
+            expected: if shows_expected { expectation(row) } else { String::new() },
             run: run.map(shown),
             runs: row
                 .runs

@@ -62,6 +62,14 @@ fn the_page_links_every_report_and_loads_nothing() {
     }
 }
 
+#[test]
+fn the_page_names_the_expected_verdict_of_each_row_once() {
+    let page = page(&systems(), Path::new(FOLDER), "2026-07-01 14:03 UTC").unwrap();
+    let counts =
+        ["expected CP", "expected mixed", "expected AP"].map(|it| page.matches(it).count());
+    assert_eq!(counts, [3, 1, 1]);
+}
+
 /// A Markdown file, and its data file once it has been updated.
 struct Page(tempfile::TempDir);
 
