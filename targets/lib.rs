@@ -37,7 +37,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use common::leaders;
-pub use common::{bounded, braces, duration, exchange, idle, shell, text};
+pub use common::{bounded, braces, duration, exchange, idle, last_lines, shell, text};
 use common::{cluster, primary, section, sources};
 pub use common::{
     connecting, containers, driver, hazards, login, loopback, members, options, sql, tables, tools,

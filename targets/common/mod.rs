@@ -10,6 +10,7 @@ pub mod duration;
 pub mod exchange;
 pub mod hazards;
 pub mod idle;
+pub mod last_lines;
 pub(crate) mod leaders;
 pub mod login;
 pub mod loopback;

@@ -25,6 +25,7 @@ use super::protocol::{Answer, Asked, Of, Request, RequestIds, Start};
 use super::waiting::{LATE, Response, Waiting};
 use super::{ExternalDriver, ProcessExit, Supervisor};
 use crate::driver::{Cluster, Node, Reply, Suspended};
+use crate::last_lines::LastLines;
 use crate::tools;
 
 /// Operations that a run may have in flight at a node while nothing is answered there.
@@ -493,12 +494,9 @@ fn take_stack(log: &Path) -> Option<String> {
 }
 
 fn last_lines(log: &Path) -> Vec<String> {
-    let text = crate::bounded::log_tail(log);
-    // Node's own frames would push its error out of sight.
-    let is_internal =
-        |line: &str| line.trim_start().starts_with("at ") && line.contains("node:internal/");
-    let lines = Vec::from_iter(text.lines().filter(|it| !is_internal(it)).map(String::from));
-    lines[lines.len().saturating_sub(TAIL_LINES)..].to_vec()
+    let mut last = LastLines::new(TAIL_LINES);
+    crate::bounded::log_tail(log).lines().for_each(|line| last.push(line.to_owned()));
+    last.finish().1
 }
 
 /// The end of what it said on standard error, and where the rest is.

@@ -11,7 +11,7 @@ mod severity;
 mod times;
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::{Path, PathBuf};
@@ -24,6 +24,7 @@ pub use severity::{Severity, pattern, write_pattern};
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_spec::{Site, TargetSpec};
 use splitbrain_support::text;
+use splitbrain_targets::last_lines::LastLines;
 pub use times::{LogSize, Timestamper};
 
 /// Characters of a line that are shown.
@@ -185,24 +186,14 @@ impl Logs {
         }
     }
 
-    /// The number of earlier lines, and the last `count` lines. Nothing if the log cannot be read.
+    /// The number of earlier lines, and the last `count` lines as [`LastLines`] keeps them. Nothing if the log cannot be read.
     pub fn last_lines(&self, log: &LogFile, count: usize) -> (usize, Vec<String>) {
-        let (mut skipped, mut lines) = (0, VecDeque::new());
+        let mut last = LastLines::new(count);
         let _ = self.each_line(log, |Line { text, .. }| {
-            let is_full = lines.len() == count;
-            skipped += usize::from(is_full);
-            let Some(mut line) = (if is_full { lines.pop_front() } else { Some(String::new()) })
-            else {
-                return;
-            };
-            line.clear();
-            match (LONGEST_LAST_LINE..text.len()).find(|at| text.is_char_boundary(*at)) {
-                Some(end) => line.extend([&text[..end], "..."]),
-                None => line.push_str(text),
-            }
-            lines.push_back(line);
+            let end = (LONGEST_LAST_LINE..text.len()).find(|at| text.is_char_boundary(*at));
+            last.push(end.map_or_else(|| text.to_owned(), |end| format!("{}...", &text[..end])));
         });
-        (skipped, lines.into())
+        last.finish()
     }
 }
 
