@@ -27,9 +27,8 @@ pub struct CrashSearch {
     pub untraced: Option<String>,
     /// Set if the cluster failed the probes before any crash, so that no state was tested.
     pub unserved: Option<Symptom>,
-    /// The test in which the servers refused a state that followed a disk error, as they may. No further such state is
-    /// tested.
-    pub refusal: Vec<Excuse>,
+    /// When the servers refused a state that followed a disk error, as they may. Such a state does not count as tested.
+    pub refusals: Vec<Excuse>,
     /// The search ends at the first.
     pub failure: Option<FailedState>,
 }
@@ -97,8 +96,10 @@ pub struct LostWrite {
     /// Its index in the history.
     pub operation: u64,
     pub acknowledged: Time,
-    /// A write call between its invocation and its acknowledgement: one that was not synced if there is any.
-    pub call: Option<DiskCall>,
+    /// Of the write calls between its invocation and its acknowledgement, the last that was synced before the power cut.
+    pub synced: Option<DiskCall>,
+    /// Of the others, one that failed, or else the last. Concurrent operations may have made either.
+    pub unsynced: Option<DiskCall>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

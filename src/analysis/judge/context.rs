@@ -53,7 +53,7 @@ impl Processes {
             [] => folder.exits().context("exits.json")?,
             facts => splitbrain_store::exit_rules::judge(facts),
         };
-        exits.excuses.extend(recorded.crash_search.iter().flat_map(|it| it.refusal.clone()));
+        exits.excuses.extend(recorded.crash_search.iter().flat_map(|it| it.refusals.clone()));
         Ok(Processes {
             old_keys: has_old_keys.then(|| folder.read_json(OLD_KEYS)),
             exits,

@@ -85,7 +85,8 @@ impl Monitor {
         let mut state = self.state();
         if let Some(collected) = &mut state.collected {
             collected.push(exit);
-            return Reaction::Restart;
+            // Unlike a plain restart, this one need not wait if the process is released sooner.
+            return Reaction::AwaitHeal;
         }
         state.has_hung_restart |= matches!(exit.status, ExitStatus::NotReady { .. });
         let log = LogFile { process: exit.process.clone(), ..LogFile::of(&exit.node, Vec::new()) };

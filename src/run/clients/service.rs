@@ -25,6 +25,8 @@ use crate::recovery::service_of;
 const DRAWS: usize = 100;
 /// How many refusals in a row make a probe fail. A name may be taken, or an item sold out.
 const ATTEMPTS: usize = 8;
+/// The least connections of an exchange.
+const CONNECTIONS: usize = 4;
 /// The error of a probe whose driver reports a conflict without the database's text.
 const REFUSED: &str = "refused as a conflict or mismatch";
 
@@ -80,7 +82,7 @@ impl Beside {
         }
     }
 
-    /// Each of the workload's clients sends a share of the requests. After a failure, the rest of its share gets the
+    /// Each connection sends a share of the requests. After a failure, the rest of its share gets the
     /// same error, because a node that hangs would delay each by its timeout.
     pub(super) async fn exchange(
         &self,
@@ -102,7 +104,7 @@ impl Beside {
             }
             responses
         };
-        let share = requests.len().div_ceil(self.shared.workload.clients.max(1)).max(1);
+        let share = requests.len().div_ceil(self.shared.workload.clients.max(CONNECTIONS)).max(1);
         join_all(requests.chunks(share).map(send_share)).await.concat()
     }
 

@@ -1,11 +1,13 @@
 //! The recorded calls that explain a failed crash state. Pure.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use splitbrain_checkers::history::{Name, Operation, Time};
 use splitbrain_faults::{Call, Dropped};
 use splitbrain_injectors::disk::RecordedCall;
 use splitbrain_store::crash_states::{DiskCall, LostWrite, PowerCut};
+use splitbrain_store::exits::Exit;
 
 use super::selection::State;
 
@@ -59,8 +61,30 @@ impl Calls {
         let during = operation.invoke..acknowledged;
         let calls =
             self.until(instant).filter(|it| it.call == Call::Write && during.contains(&it.time));
-        let call = calls.max_by_key(|it| (it.has_failed, !it.is_synced, it.time));
-        Some(LostWrite { operation: operation.index, acknowledged, call })
+        let (synced, others): (Vec<_>, Vec<_>) =
+            calls.partition(|it| it.is_synced && !it.has_failed);
+        let last =
+            |calls: Vec<DiskCall>| calls.into_iter().max_by_key(|it| (it.has_failed, it.time));
+        let (synced, unsynced) = (last(synced), last(others));
+        Some(LostWrite { operation: operation.index, acknowledged, synced, unsynced })
+    }
+
+    /// Whether a server synced a file again after its sync had failed, without an exit between the two.
+    pub fn has_retried_sync(&self, instant: Duration, exits: &[Exit]) -> bool {
+        let mut failed = BTreeMap::new();
+        for sync in self.until(instant).filter(|it| it.call == Call::Fsync) {
+            let file = (sync.node.clone(), sync.path);
+            if sync.has_failed {
+                failed.insert(file, sync.time);
+            } else if let Some(since) = failed.remove(&file)
+                && !exits
+                    .iter()
+                    .any(|it| it.node == sync.node && (since..sync.time).contains(&it.time))
+            {
+                return true;
+            }
+        }
+        false
     }
 
     fn until(&self, instant: Duration) -> impl Iterator<Item = DiskCall> {
@@ -84,5 +108,32 @@ impl Calls {
             has_failed: call.has_failed,
             is_synced: call.is_synced_at(instant),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_sync_after_a_restart_is_no_retry() {
+        let sync = |(second, has_failed): (u64, bool)| {
+            let (time, path) = (Duration::from_secs(second), String::from("log"));
+            let (pattern, synced) = (path.clone(), Some(time));
+            RecordedCall { time, call: Call::Fsync, path, pattern, from: None, has_failed, synced }
+        };
+        let calls = vec![[(1, false), (2, true), (4, false)].map(sync).to_vec()];
+        let calls = Calls {
+            record: 0,
+            ended: None,
+            nodes: vec!["n1".into()],
+            calls,
+            origin: Duration::ZERO,
+        };
+        let exit = |node: &str| Exit::crash(node.into(), Time(3_000_000_000), "exit code 1");
+        let retried =
+            |second, exits: &[Exit]| calls.has_retried_sync(Duration::from_secs(second), exits);
+        assert!(retried(4, &[]) && retried(4, &[exit("n2")]));
+        assert!(!retried(3, &[]) && !retried(4, &[exit("n1")]));
     }
 }

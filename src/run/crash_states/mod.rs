@@ -138,11 +138,7 @@ impl<'a> Search<'a> {
         self.result.states = states.len();
         self.result.points = states.iter().flat_map(|it| it.points.clone()).collect();
         for state in &states {
-            if self.result.refusal.is_empty()
-                || !self.follows_disk_error(calls.time(state.crash.time))
-            {
-                self.test(&calls, state).await?;
-            }
+            self.test(&calls, state).await?;
             if self.is_over() {
                 break;
             }
@@ -187,12 +183,10 @@ impl<'a> Search<'a> {
                 let Some(recovery) = recovery else { return Ok(()) };
                 self.test_recovery(&case, &recovery, began).await
             }
-            Err((Symptom::Exit(_) | Symptom::NoService { .. }, _))
-                if self.follows_disk_error(case.cut.time) =>
-            {
+            Err((Symptom::Exit(_) | Symptom::NoService { .. }, _)) if self.may_refuse(&case) => {
                 let (reason, to) = (Reason::DiskError, Some(self.now() + GRACE));
                 let excuse = |node: &Name| Excuse { node: node.clone(), reason, from: began, to };
-                self.result.refusal = self.nodes.names.iter().map(excuse).collect();
+                self.result.refusals.extend(self.nodes.names.iter().map(excuse));
                 Ok(())
             }
             Err(failure) => {
@@ -268,7 +262,14 @@ impl<'a> Search<'a> {
         Ok(Ok(recovery))
     }
 
-    /// As in a live run, a server may then refuse to start, but it may not lose a write.
+    /// As in a live run, a server may need an operator after a disk error, but it may not lose a write. One that retries
+    /// a failed sync claims to need none.
+    fn may_refuse(&self, case: &Case<'_>) -> bool {
+        let exits = self.session.monitor.exits().exits;
+        self.follows_disk_error(case.cut.time)
+            && !case.calls.has_retried_sync(case.state.crash.time, &exits)
+    }
+
     fn follows_disk_error(&self, time: Time) -> bool {
         let excuses = self.session.monitor.exits().excuses;
         excuses.iter().any(|it| it.reason == Reason::DiskError && it.from <= time)

@@ -39,10 +39,9 @@ fn events(record: &Record<'_>, result: &CheckResult, state: &FailedState) -> Vec
             "the power of {} is cut",
             if cut.is_total { "all nodes" } else { cut.node.as_str() }
         );
-        text.extend(
-            cut.next.iter().map(|it| format!(" before {}'s next {}", it.node, words::noun(it))),
-        );
-        text.extend(words::dropped(state, cut, quoted).map(|it| format!(": {it}")));
+        let next = cut.next.iter().map(|it| format!(" before {}'s {}", it.node, words::noun(it)));
+        text.extend(next);
+        text.extend(words::dropped(cut, quoted).map(|it| format!(": {it}")));
         let mut nodes = record.run.plan.target.nodes.all_names();
         nodes.retain(|it| cut.is_total || *it == cut.node);
         event(cut.time, EventKind::Fault, text, nodes)

@@ -13,7 +13,7 @@ use splitbrain_spec::{Check, PhaseSpec, RunSpec, TargetSpec, fail_fast};
 use splitbrain_store::CrashPoint;
 
 use super::crash_points::CrashPoints;
-use super::crash_states::{self, Recording, Shares};
+use super::crash_states::{self, Recording, Shares, Subject};
 use super::episodes::Episodes;
 use super::faults::Random;
 use super::goal::{Damage, Focus, Goal, Pattern, State};
@@ -173,10 +173,6 @@ impl<'a> Explorer<'a> {
         was_overloaded: bool,
     ) {
         self.crash_points.observe(points, &workloads[0].triggers, stress);
-        if workloads[0].plan.workload.searches_crash_states() && workloads[0].crash_search.is_none()
-        {
-            self.shares.miss();
-        }
         self.was_too_heavy = was_overloaded;
         self.was_slow = workloads.iter().any(Recorded::has_lowered_rate);
     }
@@ -273,11 +269,11 @@ impl<'a> Explorer<'a> {
         measured: &Measurements,
         left: Duration,
     ) -> Result<Case, String> {
-        let case = match self.search_crash_states(seed, measured, left) {
-            Some(case) => case,
-            None => self.draw(seed, measured)?,
-        };
-        self.shares.add(&case.workload, measured.expected(&case.workload));
+        let due = self.shares.due(left);
+        let searching = due.and_then(|search| self.search_crash_states(seed, measured, search));
+        let case = searching.map_or_else(|| self.draw(seed, measured), Ok)?;
+        // A search that the target does not support has had its turn too.
+        self.shares.add(measured.expected(&case.workload), due);
         Ok(case)
     }
 
@@ -285,19 +281,17 @@ impl<'a> Explorer<'a> {
         &mut self,
         seed: u64,
         measured: &Measurements,
-        left: Duration,
+        (subject, length): (Subject, Duration),
     ) -> Option<Case> {
-        let (length, stress) = (self.shares.due(left)?, stress::harshest(self.space));
+        let stress =
+            if subject == Subject::Calls { stress::harshest(self.space) } else { Vec::new() };
         let (space, menu) = &*self.stressed(&stress)?;
         if crash_states::obstacle(space, menu).is_some() {
             return None;
         }
-        let (may_pad, has_disk_errors) = (self.may_pad(), self.shares.misses == 0);
-        let recording = Recording { space, menu, scale: &measured.scale, may_pad, has_disk_errors };
-        let plan = recording.plan(length, &mut Random::seed_from_u64(seed));
-        if space.rejection(&plan.workload).is_some() {
-            return None;
-        }
+        let recording =
+            Recording { subject, space, menu, scale: &measured.scale, may_pad: self.may_pad() };
+        let plan = recording.plan(length, &mut Random::seed_from_u64(seed))?;
         let is_padded = plan.workload.data != space.plan.workload.data;
         let (focus, episodes) = (Focus::Durability, Vec::new());
         let schedule =

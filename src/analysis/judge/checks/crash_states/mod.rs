@@ -71,7 +71,7 @@ fn doubt(search: &CrashSearch) -> Option<Doubt> {
     }
     if search.tested_states == 0 {
         return Some(match search.record_ended {
-            _ if !search.refusal.is_empty() => Cause::DamagedNode.doubt(REFUSAL),
+            _ if !search.refusals.is_empty() => Cause::DamagedNode.doubt(REFUSAL),
             Some(_) => Cause::LargeObjects.doubt("a node's files are too large to be recorded"),
             None => Cause::OutsideData
                 .doubt("the servers made no call that changes their data directories"),
@@ -107,6 +107,6 @@ fn coverage(search: &CrashSearch) -> String {
     let states = of(search.tested_states, search.states, "state");
     let points = of(search.tested_points.len(), search.points.len(), "crash point");
     let limit = search.record_ended.map(|time| format!("; the record was full at {time}"));
-    let refusal = search.refusal.first().map(|_| format!("; {REFUSAL}"));
+    let refusal = search.refusals.first().map(|_| format!("; {REFUSAL}"));
     format!("{states}, at {points}{}", String::from_iter(limit.into_iter().chain(refusal)))
 }

@@ -68,17 +68,19 @@ fn the_servers_are_not_blamed_for_the_host_or_the_driver() {
 
 #[test]
 fn a_loss_names_the_call_and_says_whether_the_value_was_synced() {
-    let lost = |call| {
+    let lost = |synced, unsynced| {
         let (node, key, expected) = ("n1".into(), "k".into(), Value::Int(3));
         let symptom = Symptom::WrongValue { node, key, found: Value::Nil, expected };
-        let write = Some(LostWrite { operation: 0, acknowledged: Time(1), call });
+        let write = Some(LostWrite { operation: 0, acknowledged: Time(1), synced, unsynced });
         words::counterexample(&FailedState { write, ..failed(symptom) }, None)
     };
+    let write = |path, is_synced| Some(call(Call::Write, path, is_synced));
     assert_eq!(
-        lost(Some(call(Call::Write, "log", true))),
+        lost(write("log", true), None),
         "an acknowledged write was lost after a power cut at n1's rename of tmp to snap. After the restart, n1 \
          returned nil for key k instead of 3. That value had been synced to log"
     );
-    assert!(lost(Some(call(Call::Write, "log", false))).ends_with("log, and had not synced it"));
-    assert!(lost(None).contains("No write call"));
+    assert!(lost(None, write("log", false)).ends_with("log, and had not synced it"));
+    assert!(lost(write("db", true), write("log", false)).ends_with("one to log had not"));
+    assert!(lost(None, None).contains("No write call"));
 }

@@ -11,6 +11,8 @@ use crate::judge::checks::crash_free::with_quote;
 /// Columns of a value, and of a client's error.
 const VALUE: usize = 40;
 const ERROR: usize = 120;
+/// How many losses of a power cut are named.
+const LOSSES: usize = 3;
 
 /// `n1 did not start after a power cut at its rename of snap.tmp to snap`.
 pub fn summary(state: &FailedState) -> String {
@@ -32,7 +34,7 @@ pub fn summary(state: &FailedState) -> String {
 pub fn counterexample(state: &FailedState, quoted: Option<&Quoted>) -> String {
     let mut sentences = vec![summary(state), outcome(state, quoted)];
     sentences.extend(state.write.as_ref().map(durability));
-    sentences.extend(dropped(state, state.last_cut(), quoted));
+    sentences.extend(dropped(state.last_cut(), quoted));
     sentences.join(". ")
 }
 
@@ -68,23 +70,23 @@ pub fn symptom(symptom: &Symptom) -> String {
 
 /// Whether the lost value had been synced, as far as the calls during its write show that.
 pub fn durability(write: &LostWrite) -> String {
-    match &write.call {
-        None => "No write call stored that value before it was acknowledged".into(),
-        Some(call) if call.has_failed || !call.is_synced => {
-            format!("Before that value was acknowledged, {}", clause(call))
+    match (&write.synced, &write.unsynced) {
+        (None, None) => "No write call stored that value before it was acknowledged".into(),
+        (Some(call), None) => format!("That value had been synced to {}", path(call)),
+        (Some(synced), Some(unsynced)) if !unsynced.has_failed => {
+            let (synced, unsynced) = (path(synced), path(unsynced));
+            format!(
+                "Of the calls during that write, one to {synced} had been synced, and one to {unsynced} had not"
+            )
         }
-        Some(call) => format!("That value had been synced to {}", text::plain(&call.path)),
+        (_, Some(call)) => format!("During that write, {}", clause(call)),
     }
 }
 
-/// The loss of unsynced data that most likely matters. A file that the server's error names comes first.
-pub fn dropped(state: &FailedState, cut: &PowerCut, quoted: Option<&Quoted>) -> Option<String> {
-    let clue = match (quoted, state.write.as_ref().and_then(|it| it.call.as_ref())) {
-        (Some(quoted), _) => &quoted.quote.text,
-        (None, Some(call)) if !call.is_synced => &call.path,
-        _ => "",
-    };
-    cut.dropped.as_ref()?.lines(&clue.replace('/', " ")).into_iter().next()
+/// The losses of unsynced data that most likely matter. A file that the server's error names comes first.
+pub fn dropped(cut: &PowerCut, quoted: Option<&Quoted>) -> Option<String> {
+    let lines = cut.dropped.as_ref()?.lines(quoted.map_or("", |it| &it.quote.text));
+    Some(lines[..lines.len().min(LOSSES)].join("; "))
 }
 
 /// `n1 renamed snap.tmp to snap, and had not synced it`.
