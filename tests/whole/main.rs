@@ -30,6 +30,7 @@ mod config;
 mod container_network;
 mod cost;
 mod crash_points;
+mod crash_states;
 mod crdt;
 mod cuts;
 mod data_dir;

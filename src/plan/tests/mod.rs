@@ -8,6 +8,7 @@ pub mod built_ins;
 mod code;
 mod command;
 mod config;
+mod crash_states;
 mod data;
 mod enough;
 mod extends;

@@ -183,7 +183,9 @@ impl<'a> Search<'a> {
                 let Some(recovery) = recovery else { return Ok(()) };
                 self.test_recovery(&case, &recovery, began).await
             }
-            Err((Symptom::Exit(_) | Symptom::NoService { .. }, _)) if self.may_refuse(&case) => {
+            Err((Symptom::Exit(_) | Symptom::NoService { .. }, false))
+                if self.may_refuse(&case) =>
+            {
                 let (reason, to) = (Reason::DiskError, Some(self.now() + GRACE));
                 let excuse = |node: &Name| Excuse { node: node.clone(), reason, from: began, to };
                 self.result.refusals.extend(self.nodes.names.iter().map(excuse));
@@ -263,7 +265,7 @@ impl<'a> Search<'a> {
     }
 
     /// As in a live run, a server may need an operator after a disk error, but it may not lose a write. One that retries
-    /// a failed sync claims to need none.
+    /// a failed sync claims to need none, and so does one that has already served on that state.
     fn may_refuse(&self, case: &Case<'_>) -> bool {
         let exits = self.session.monitor.exits().exits;
         self.follows_disk_error(case.cut.time)

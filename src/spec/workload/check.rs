@@ -119,8 +119,8 @@ impl<'de> Deserialize<'de> for Check {
 /// The checks that no workload has to list.
 pub const IMPLICIT_CHECKS: [&str; 8] = [
     "retained",
-    "crash-states",
     "crash-free",
+    "crash-states",
     "recovers",
     "error-free",
     "client-crash-free",

@@ -126,7 +126,7 @@ impl Truth {
             Fact::Divergence { reads, sequel } => self.divergence(reads, sequel.as_ref(), time)?,
             Fact::Contradiction(act) => return Ok(self.act(act)?.map(|it| it.time)),
             Fact::Exit(_) => return Err("no process exited by itself".into()),
-            Fact::Failure | Fact::End => {}
+            Fact::Failure | Fact::CrashState(_) | Fact::End => {}
         }
         Ok(None)
     }

@@ -121,8 +121,9 @@ impl Recording<'_> {
         let error = |option| (format!("disk: {{ node: {node}, {option} }}"), DISK_ERROR);
         let faults = match self.subject {
             Subject::Calls => self.faults_for_calls(node, random),
+            // A full disk comes last, because a server that mishandles its torn record may not start a second time.
             Subject::DiskErrors => {
-                ["full: true", "errors: fsync"].repeat(2).into_iter().map(error).collect()
+                ["errors: fsync", "errors: fsync", "full: true"].map(error).into()
             }
         };
         let rest = if self.subject == Subject::Calls { REST } else { DISK_ERROR };

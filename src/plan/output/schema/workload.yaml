@@ -29,7 +29,7 @@ workload:
   promise: The invariant that the checks stand for, in the application's words.
   expect: Expected CAP verdicts (any may match) and limits on metrics (all must hold).
   adapt: >-
-    `true` replaces what the target lacks, such as compare-and-set or a leader, and adds the check `durable`. `audit` also
+    `true` replaces what the target lacks, such as compare-and-set or a leader. `audit` also
     fits the episodes to the target, and `audit-services` repeats them for each supporting service. Default: `false`.
   maelstrom-workload: "The Maelstrom workload whose RPCs a `--node` program receives. Default: by `type`."
   assume: "AP, mixed or neither: allows stale reads and conflicting writes, without requiring that verdict."

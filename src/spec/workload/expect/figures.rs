@@ -99,7 +99,7 @@ pub const FIGURES: [Figure; 28] = [
         takes: Takes::NodesAndClasses,
         needs: Needs::Cut,
         worse: Less,
-        about: "share of operations that were served during partitions",
+        about: "share of operations that were served during faults; requires a partition",
         example: "available(n2,reads)>=99.9%",
     },
     Figure {
