@@ -1,7 +1,6 @@
 //! `crash-states`: which runs can search the states that a power cut could have left.
 
 use splitbrain_faults::{FaultSpec, wipe};
-use splitbrain_workload::REGISTER;
 
 use crate::{Check, RunSpec, WorkloadSpec};
 
@@ -41,7 +40,7 @@ impl RunSpec {
             "`--soak` has no single history".into()
         } else if self.has_members() || has_own_client {
             "it needs a single workload, and the target's own driver".into()
-        } else if workload.data_type.name != REGISTER.name || workload.clients == 0 {
+        } else if !workload.data_type.features().is_generic_load || workload.clients == 0 {
             "it needs `type: register`, and clients".into()
         } else if self.may_have_one_object() {
             "the store has no separate keys".into()
