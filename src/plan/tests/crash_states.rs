@@ -37,8 +37,8 @@ fn a_search_that_cannot_work_is_rejected_unless_it_is_an_audit() {
     for (fields, fault, reason) in [
         ("type: list-append", "kill: n1", "`type: register`"),
         (&format!("{REGISTER}\nloses: true"), "kill: n1", "allows lost writes"),
-        (REGISTER, "kill: { node: n1, wipe: true }", "cannot be undone"),
-        (REGISTER, "disk: { node: n1, flip: 1 bit in x }", "cannot be undone"),
+        (REGISTER, "kill: { node: n1, wipe: true }", "the effect of"),
+        (REGISTER, "disk: { node: n1, flip: 1 bit in x }", "the effect of"),
     ] {
         let mistakes = load(&workload(fields, fault)).unwrap_err();
         assert!(mistakes.contains(reason), "{mistakes}");

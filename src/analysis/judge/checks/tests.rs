@@ -26,8 +26,15 @@ fn workloads_and_reports_use_the_same_names() {
 fn models_come_first_and_every_run_has_the_server_checks() {
     let checks = [Check::Available, Check::Model("lock"), Check::Durable, Check::Model("bank")];
     let names: Vec<&str> = requested(&checks).iter().map(|def| def.name).collect();
-    let always =
-        ["crash-free", "recovers", "error-free", "client-crash-free", "client-recovers", "command"];
+    let always = [
+        "crash-free",
+        "crash-states",
+        "recovers",
+        "error-free",
+        "client-crash-free",
+        "client-recovers",
+        "command",
+    ];
     let first = ["mutual-exclusion", "bank", "durable", "retained", "available"];
     assert_eq!(names, [&first[..], &always].concat());
 }
