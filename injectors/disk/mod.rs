@@ -90,6 +90,7 @@ pub use loss::{
     Damage, FileSystem, Lost, LostFile, Renamed, Survival, Survivors, Undone, UndoneChange,
 };
 pub use record::{Crash, RECORD_LIMIT, RecordedCall};
+pub use store::RESTART_COPY;
 pub use trouble::{Call, Trouble};
 pub use truncate::Truncation;
 
@@ -232,7 +233,7 @@ impl Disk {
         Ok(self.power_on_with_damage(survivors)?.lost)
     }
 
-    /// Like [`Disk::power_on`], but also names the files that lost data.
+    /// Like [`Disk::power_on`], but also names the files that lost data. Both leave a [`RESTART_COPY`].
     ///
     /// # Errors
     /// If a backing file cannot be written.
@@ -243,6 +244,10 @@ impl Disk {
         // The kernel still holds dirty mapped pages, which this flushes.
         self.forget_contents();
         let (mut damage, entries) = self.shared.store.take_back(survivors.into())?;
+        // A disk with a base has only the changed files, on which no server can start.
+        if !self.shared.has_base() {
+            self.shared.store.copy_for_restart()?;
+        }
         let cut = *self.cut.lock().unwrap_or_else(PoisonError::into_inner);
         self.shared.lapses().power_cut(&mut damage, cut);
         self.shared.is_off.store(false, Ordering::SeqCst);

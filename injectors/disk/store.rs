@@ -20,6 +20,9 @@ use super::undo::Undo;
 use super::writers::{UNKNOWN, Writers};
 use super::{contents, now};
 
+/// The directory with a disk's files as its last power cut left them, relative to its backing files.
+pub const RESTART_COPY: &str = "../.restart";
+
 /// Files that always have their newest state.
 #[derive(Debug)]
 pub struct Store {
@@ -124,6 +127,18 @@ impl Store {
         }
         names.extend(entry_names(&root)?);
         Ok(names)
+    }
+
+    /// Replaces the [`RESTART_COPY`] by the present files, or removes it if they exceed the limit of a record.
+    pub fn copy_for_restart(&self) -> io::Result<()> {
+        let root = path_of(&self.root);
+        let copy = root.join(RESTART_COPY);
+        if fs::exists(&copy)? {
+            fs::remove_dir_all(&copy)?;
+        }
+        let Some(image) = Image::read(&root)? else { return Ok(()) };
+        fs::create_dir(&copy)?;
+        image.write(&copy)
     }
 
     /// Something new under that name, which `make` makes.

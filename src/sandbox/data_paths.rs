@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+pub use splitbrain_injectors::disk::RESTART_COPY;
+
 pub const DATA_ROOT: &str = "/run/splitbrain";
 /// `{shared}` in a recipe. Containers mount it at the same path.
 pub const SHARED: &str = "/run/splitbrain-shared";

@@ -14,13 +14,14 @@ use std::path::{Path, PathBuf};
 use nix::sys::socket::{ControlMessage, ControlMessageOwned, MsgFlags, recvmsg, sendmsg};
 use serde::{Deserialize, Serialize};
 use splitbrain_checkers::history::Name;
-use splitbrain_sandbox::{container, data_paths};
+use splitbrain_sandbox::container;
+use splitbrain_sandbox::data_paths::{self, RESTART_COPY};
 
 use crate::RunFolder;
 
 /// The most descriptors that Linux passes in one message.
 const MOST_NODES: usize = 253;
-/// Bytes kept per run, shared equally by the nodes. Blocks of zeros are holes and do not count.
+/// Bytes kept per run, shared equally by the directories. Blocks of zeros are holes and do not count.
 pub const LIMIT: u64 = 100 << 20;
 /// Longer files are not even scanned for zeros.
 const LONGEST_FILE: u64 = 1 << 30;
@@ -65,9 +66,16 @@ impl NodeData {
     /// After the sandbox has ended: copies the data into the results. `None` if there is none.
     pub fn keep(self, nodes: &[Name], folder: &RunFolder) -> io::Result<Option<KeptData>> {
         let mut kept = KeptData { limit: LIMIT, ..KeptData::default() };
-        for (node, directory) in nodes.iter().zip(self.receive()?) {
+        let directories = self.receive()?;
+        let mut sources = Vec::new();
+        for (node, directory) in nodes.iter().zip(&directories) {
             let source = PathBuf::from(format!("/proc/self/fd/{}", directory.as_raw_fd()));
-            copy_node(&source, &folder.data(), node, LIMIT / nodes.len() as u64, &mut kept);
+            sources.push((format!("{node}.restart"), source.join(RESTART_COPY)));
+            sources.push((node.to_string(), source));
+        }
+        sources.retain(|(_, source)| source.is_dir());
+        for (name, source) in &sources {
+            copy_node(source, &folder.data(), name, LIMIT / sources.len() as u64, &mut kept);
         }
         if kept.files == 0 && kept.omitted.is_empty() {
             return Ok(None);

@@ -1,6 +1,7 @@
 //! The search of crash states, on the stores of benches/storage and on the reference cluster.
 
 use std::fs;
+use std::path::Path;
 use std::process::Command;
 
 use crate::scene::{Scene, text};
@@ -19,6 +20,14 @@ fn search(scene: &Scene, target: &str, length: &str, arguments: &[&str]) -> Run 
     support::run(&scene.results(), &scene.file("w.yaml", &workload), target, arguments)
 }
 
+fn assert_recovery_fails(data: &Path) {
+    let server = WALKV.replace("cluster.yaml", "main.py");
+    let mut start = Command::new("timeout");
+    start.args(["10", "python3", "-B", &server, "--port", "0"]);
+    let output = start.current_dir(data).output().unwrap();
+    assert!(support::shows(&output.stderr, "cannot recover"), "{output:?}");
+}
+
 #[test]
 fn a_failed_state_names_its_call_and_keeps_the_files_of_the_restart() {
     let scene = Scene::new();
@@ -34,13 +43,20 @@ fn a_failed_state_names_its_call_and_keeps_the_files_of_the_restart() {
 
     // The store's own recovery fails on the kept files, or finds them without the acknowledged write.
     if failure["symptom"]["kind"] == "exit" {
-        let server = WALKV.replace("cluster.yaml", "main.py");
-        let mut start = Command::new("timeout");
-        start.args(["10", "python3", "-B", &server, "--port", "0"]);
-        let output = start.current_dir(run.folder.join("data/n1")).output().unwrap();
-        assert!(support::shows(&output.stderr, "cannot recover"), "{output:?}");
+        assert_recovery_fails(&run.folder.join("data/n1"));
     }
     scene.assert_nothing_is_left();
+}
+
+#[test]
+fn a_live_power_cut_keeps_the_files_of_the_restart() {
+    let scene = Scene::new();
+    let cut = "{ power-cut: all, when: { file: state.snap, call: rename }, after: 100ms, for: 2s }";
+    let workload = format!("type: register\nrate: 40/s\nphases: [healthy: 2s, {cut}, healthy: 1s]");
+    let arguments = [&FREQUENT_SNAPSHOTS[..], &["--set", "mistake=prune-before-snapshot"]].concat();
+    let run = support::run(&scene.results(), &scene.file("w.yaml", &workload), WALKV, &arguments);
+    assert_eq!(run.exit, 1, "{}", run.story());
+    assert_recovery_fails(&run.folder.join("data/n1.restart"));
 }
 
 #[test]
