@@ -115,6 +115,7 @@ pub const OTHERS: &[(&str, &str)] = &[
     ("findings/unclean-election", include_str!("findings/unclean-election.yaml")),
     ("findings/redis-mixed-versions", include_str!("findings/redis-mixed-versions.yaml")),
     ("findings/sentinel-manual-failover", include_str!("findings/sentinel-manual-failover.yaml")),
+    ("findings/zookeeper-empty-log", include_str!("findings/zookeeper-empty-log.yaml")),
     ("findings/zookeeper-log-gap", include_str!("findings/zookeeper-log-gap.yaml")),
     ("findings/zookeeper-full-disk", include_str!("findings/zookeeper-full-disk.yaml")),
     ("findings/zookeeper-unsynced-log", include_str!("findings/zookeeper-unsynced-log.yaml")),
