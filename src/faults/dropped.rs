@@ -215,6 +215,7 @@ impl Dropped {
             .filter(|(_, loss, _)| matches!(loss, Loss::RenamedFile | Loss::Log | Loss::Data))
             .count();
         let mut lines = Vec::from_iter(shown.iter().map(|(.., line)| text::plain(line)));
+        lines.dedup();
         let more = self.files.len() - files_shown + self.more_files as usize;
         if more > 0 {
             let files = text::count(more, "more file", "more files");

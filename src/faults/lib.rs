@@ -48,7 +48,7 @@ pub use kinds::link::{AppliedNetwork, BaselineNetwork, Heal, Impairer, NetworkRe
 pub use kinds::load::keep_on;
 pub use kinds::member::{Membership, NotRejoined};
 pub use kinds::pause_clients::Pausable;
-pub use kinds::power_cut::POWER_CUT;
+pub use kinds::power_cut::{POWER_CUT, common_file_system};
 pub use kinds::restart::Reconfiguration;
 use kinds::{
     admin, clock, delete_pod, disk, kill, link, load, member, name, pause, pause_clients, restart,

@@ -70,10 +70,11 @@ fn a_correct_cluster_recovers_from_the_states_of_its_crash_points() {
 
 #[test]
 #[ignore = "long: make test-all"]
-fn a_correct_store_recovers_from_every_state() {
-    let run = search(&Scene::new(), WALKV, "5m", &FREQUENT_SNAPSHOTS);
+fn a_correct_store_recovers_from_the_states_of_every_crash_point() {
+    let run = search(&Scene::new(), WALKV, "60s", &FREQUENT_SNAPSHOTS);
     assert_eq!(run.exit, 0, "{}", run.story());
-    assert!(!run.summary("crash-states").starts_with("0 of"));
+    let search = run.json("crash-states.json");
+    assert_eq!(search["tested_points"], search["points"]);
 }
 
 #[test]

@@ -14,8 +14,8 @@ use crate::effect::Unverified;
 use crate::options::share;
 use crate::wipe::{WIPE, Wiped};
 use crate::{
-    Effect, Evidence, Fault, FaultContext, Injector, InvalidOption, Needs, NodeState, Ongoing,
-    Options, wipe,
+    Effect, Evidence, Fault, FaultContext, FaultSpec, Injector, InvalidOption, Needs, NodeState,
+    Ongoing, Options, wipe,
 };
 
 pub const POWER_CUT: Fault = Fault {
@@ -177,6 +177,14 @@ impl Ongoing for PoweredOff {
 fn kept(options: &Options) -> Result<f64, String> {
     let Some(text) = options.text("keep") else { return Ok(0.0) };
     share(&text).ok_or_else(|| format!("`{text}` is not a percentage from 0% to 100%"))
+}
+
+/// The `filesystem` that all power cuts among these faults name, if they name the same.
+pub fn common_file_system<'a>(faults: impl Iterator<Item = &'a FaultSpec>) -> Option<FileSystem> {
+    let cuts = faults.filter(|it| it.fault == POWER_CUT.name);
+    let mut named = cuts.map(|it| file_system(&it.options).ok().flatten());
+    let first = named.next()?;
+    first.filter(|_| named.all(|it| it == first))
 }
 
 fn file_system(options: &Options) -> Result<Option<FileSystem>, String> {

@@ -160,7 +160,7 @@ fn kept(data: &RunData) -> String {
         }
     };
     let body = format!(
-        "<p>The nodes' data as of the end of the run is in <a href=\"{}\">data/</a>: {}.</p>",
+        "<p>The nodes' data at the end of the run, or in its failed crash state, is in <a href=\"{}\">data/</a>: {}.</p>",
         data.shared_link("data/"),
         amount(kept)
     );

@@ -13,6 +13,7 @@ mod selection;
 
 use std::collections::BTreeSet;
 use std::io;
+use std::ops::Range;
 use std::time::Duration;
 
 use evidence::Calls;
@@ -23,6 +24,7 @@ use rand_chacha::ChaCha8Rng;
 use selection::{Gap, Kind, State};
 use splitbrain_analysis::input::history;
 use splitbrain_checkers::history::{History, Name, Operation, Outcome, Time};
+use splitbrain_faults::common_file_system;
 use splitbrain_spec::{Check, RunSpec};
 use splitbrain_store::crash_states::{CrashSearch, FailedState, PowerCut, Symptom};
 use splitbrain_store::exit_rules::GRACE;
@@ -54,6 +56,8 @@ struct Search<'a> {
     nodes: Nodes<'a>,
     probes: Probes<'a>,
     random: ChaCha8Rng,
+    /// The times of the gaps that have been drawn.
+    drawn: BTreeSet<Duration>,
     began: Instant,
     /// The kinds of gap in a recovery that have been tested, and how many states they had.
     recovery_kinds: BTreeSet<Kind>,
@@ -110,6 +114,7 @@ impl<'a> Search<'a> {
             nodes: Nodes::new(session),
             probes: Probes::new(plan, session),
             random: ChaCha8Rng::seed_from_u64(plan.seed),
+            drawn: BTreeSet::new(),
             began: Instant::now(),
             recovery_kinds: BTreeSet::new(),
             recovery_states: 0,
@@ -118,7 +123,7 @@ impl<'a> Search<'a> {
     }
 
     async fn run(&mut self) -> io::Result<()> {
-        if matches!(self.progress, Progress::Quiet) {
+        if !matches!(self.progress, Progress::Json) {
             let length = text::duration(self.plan.workload.crash_states);
             say(format!("splitbrain: testing crash states for up to {length}"));
         }
@@ -133,20 +138,32 @@ impl<'a> Search<'a> {
             return Ok(());
         }
         self.nodes.kill().await?;
-        let gaps = self.gaps(&calls);
-        let states = self.nodes.states(&calls, &gaps).await?;
-        self.result.states = states.len();
-        self.result.points = states.iter().flat_map(|it| it.points.clone()).collect();
-        for state in &states {
-            self.test(&calls, state).await?;
-            if self.is_over() {
-                break;
-            }
-        }
-        if self.result.failure.is_none() && !states.is_empty() {
+        self.test_samples(&calls).await?;
+        if self.result.failure.is_none() && self.result.states > 0 {
             self.nodes.leave().await?;
         }
         Ok(())
+    }
+
+    /// Draws samples of states until the time is up, or no gap is left.
+    async fn test_samples(&mut self, calls: &Calls) -> io::Result<()> {
+        let mut seen = BTreeSet::new();
+        loop {
+            let gaps = self.gaps(calls);
+            let mut states = self.nodes.states(calls, &gaps).await?;
+            states.retain(|it| seen.insert(it.digests.clone()));
+            self.result.states += states.len();
+            self.result.points.extend(states.iter().flat_map(|it| it.points.clone()));
+            for state in &states {
+                self.test(calls, state).await?;
+                if self.is_over() {
+                    break;
+                }
+            }
+            if gaps.is_empty() || self.is_over() {
+                return Ok(());
+            }
+        }
     }
 
     fn is_over(&self) -> bool {
@@ -162,7 +179,20 @@ impl<'a> Search<'a> {
         // Until the first acknowledgement, the tables of the workload may not exist.
         let start = acknowledgements.first().copied().unwrap_or(Duration::MAX);
         let end = calls.monotonic(self.result.record_ended.unwrap_or(self.history.end));
-        selection::gaps(&calls.calls, &acknowledgements, &(start..end), &mut self.random)
+        self.draw_gaps(calls, &acknowledgements, &(start..end))
+    }
+
+    fn draw_gaps(
+        &mut self,
+        calls: &Calls,
+        acknowledgements: &[Duration],
+        during: &Range<Duration>,
+    ) -> Vec<Gap> {
+        let (drawn, random) = (&mut self.drawn, &mut self.random);
+        let mut gaps = selection::gaps(&calls.calls, acknowledgements, during, drawn, random);
+        let file_system = common_file_system(self.plan.workload.faults());
+        gaps.iter_mut().for_each(|it| it.file_system = file_system);
+        gaps
     }
 
     /// Tests a state of the history's record, and perhaps some of its recovery.
@@ -212,7 +242,7 @@ impl<'a> Search<'a> {
         since: Time,
     ) -> io::Result<()> {
         let during = calls.monotonic(since)..calls.ended.unwrap_or(calls.monotonic(self.now()));
-        let mut gaps = selection::gaps(&calls.calls, &[], &during, &mut self.random);
+        let mut gaps = self.draw_gaps(calls, &[], &during);
         gaps.sort_by_key(|it| std::cmp::Reverse(it.kind.unsynced.len()));
         for gap in gaps {
             if !self.has_turn_for_recovery() || !self.recovery_kinds.insert(gap.kind.clone()) {

@@ -60,6 +60,8 @@ pub struct Gap {
     /// The states of gaps with a lower one are tested sooner.
     rank: usize,
     seed: u64,
+    /// Set if all its states are those of one file system.
+    pub file_system: Option<FileSystem>,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -70,6 +72,8 @@ pub struct State {
     pub is_total: bool,
     /// Also those of the equal states that it replaces.
     pub points: BTreeSet<Point>,
+    /// Those of each node's files.
+    pub digests: Vec<u64>,
 }
 
 impl State {
@@ -82,21 +86,29 @@ impl State {
 impl Gap {
     fn crashes(&self) -> [Crash; OUTCOMES.len()] {
         let Gap { time, seed, .. } = *self;
-        let survival = |(journal, data, file_system)| Survival { journal, data, seed, file_system };
+        let survival = |(journal, data, file_system)| Survival {
+            journal,
+            data,
+            seed,
+            file_system: self.file_system.or(file_system),
+        };
         OUTCOMES.map(|outcome| Crash { time, power_cut: outcome.map(survival) })
     }
 }
 
 /// Some gaps of each kind, in the order of their times. `calls` has those of each node, and `acknowledgements` ascend.
+/// `drawn` has the times of the gaps of earlier samples, which are left out, and gets those of this one.
 pub fn gaps(
     calls: &[Vec<RecordedCall>],
     acknowledgements: &[Duration],
     during: &Range<Duration>,
+    drawn: &mut BTreeSet<Duration>,
     random: &mut impl Rng,
 ) -> Vec<Gap> {
     let mut kinds: BTreeMap<_, Vec<Gap>> = BTreeMap::new();
     for (node, calls) in calls.iter().enumerate() {
-        for gap in gaps_of_node(node, calls, acknowledgements, during) {
+        let gaps = gaps_of_node(node, calls, acknowledgements, during);
+        for gap in gaps.into_iter().filter(|it| !drawn.contains(&it.time)) {
             kinds.entry(gap.kind.clone()).or_default().push(Gap { seed: random.random(), ..gap });
         }
     }
@@ -118,6 +130,7 @@ pub fn gaps(
     chosen.sort_by_key(|it| it.rank);
     chosen.truncate(MOST_GAPS.max(chosen.partition_point(|it| it.rank == 0)));
     chosen.sort_by_key(|it| it.time);
+    drawn.extend(chosen.iter().map(|it| it.time));
     chosen
 }
 
@@ -149,7 +162,8 @@ fn gaps_of_node(
         };
         let since_failure = failed.map(|it| last.time - it.time);
         let is_suspicious = failed.is_some() || is_suspicious(last, time, acknowledgements);
-        gaps.push(Gap { node, time, kind, since_failure, is_suspicious, rank: 0, seed: 0 });
+        let (rank, seed, file_system) = Default::default();
+        gaps.push(Gap { node, time, kind, since_failure, is_suspicious, rank, seed, file_system });
     }
     gaps
 }
@@ -194,14 +208,14 @@ pub fn states(gaps: &[Gap], digests: &[Vec<u64>]) -> Vec<State> {
                     rank = rank.min(earlier_rank);
                     points.extend(earlier.points);
                 }
-                distinct.insert(key, (rank, State { node: gap.node, crash, is_total, points }));
+                let state = State { node: gap.node, crash, is_total, points, digests: key.clone() };
+                distinct.insert(key, (rank, state));
             }
         }
     }
-    let mut states = Vec::from_iter(distinct);
-    states
-        .sort_by(|(key, (rank, _)), (other_key, (other, _))| (rank, key).cmp(&(other, other_key)));
-    states.into_iter().map(|(_, (_, state))| state).collect()
+    let mut states = Vec::from_iter(distinct.into_values());
+    states.sort_by_key(|(rank, state)| (*rank, state.digests.clone()));
+    states.into_iter().map(|(_, state)| state).collect()
 }
 
 #[cfg(test)]

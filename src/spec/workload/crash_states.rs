@@ -41,7 +41,7 @@ impl RunSpec {
         } else if self.has_members() || has_own_client {
             "it needs a single workload, and the target's own driver".into()
         } else if !workload.data_type.features().is_generic_load || workload.clients == 0 {
-            "it needs `type: register`, and clients".into()
+            "it needs `type: register` and at least one client".into()
         } else if self.may_have_one_object() {
             "the store has no separate keys".into()
         } else if !self.judged_checks().contains(&Check::Durable)

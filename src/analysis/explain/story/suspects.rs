@@ -39,10 +39,11 @@ impl<'r> Suspects<'r> {
             let mut calls = fault.record().into_iter().flat_map(|it| it.failed_calls());
             fault.commanded <= subject.time && calls.any(|it| suspects.nodes.contains(&it.node))
         };
-        let damaging = record.faults.iter().rfind(has_failed_call).copied();
-        if let Some(fault) = damaging.filter(|it| !suspects.faults.contains(it)) {
-            suspects.faults.insert(suspects.faults.len().min(1), fault);
-        }
+        let mut damaging =
+            Vec::from_iter(record.faults.iter().rev().filter(has_failed_call).copied());
+        damaging.retain(|it| !suspects.faults.contains(it));
+        let second = suspects.faults.len().min(1);
+        suspects.faults.splice(second..second, damaging);
         if let Some(proven) = proven {
             suspects.faults.retain(|it| *it != proven && it.commanded <= proven.ended);
             suspects.faults.insert(0, proven);

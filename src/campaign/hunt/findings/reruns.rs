@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use indicatif::ProgressBar;
@@ -61,12 +61,14 @@ impl<'a> Findings<'a> {
                 measure_until: now + time,
                 evidence: Vec::new(),
                 others: Vec::new(),
+                finished: BTreeMap::new(),
                 least_measured: LEAST_MEASURED,
                 runs: 0,
                 end: Ok(None),
             };
             minimise(&whole, first, &sizes, &mut reruns);
             reruns.rule_out_flaky_command();
+            reruns.remove_other_data();
             let Some(stop) = reruns.end? else { continue };
             if let Stop::CommandFails(_) = stop {
                 self.all.remove(position);
@@ -91,6 +93,8 @@ struct Reruns<'a, 'b> {
     evidence: Vec<(Case, Failure)>,
     /// The symptoms of other findings that a case has shown.
     others: Vec<(Case, Symptom)>,
+    /// The directory of each run so far, and its failure if that repeats the finding.
+    finished: BTreeMap<PathBuf, Option<Failure>>,
     /// The least runs of the next measurement.
     least_measured: usize,
     /// Those that have started. Each has its own seed, as in `run --times`.
@@ -117,10 +121,9 @@ impl Reruns<'_, '_> {
     fn has_failed(&mut self, case: &Case, failure: &Failure, outcome: &Outcome) -> Option<bool> {
         let same = outcome.as_ref().ok().and_then(|summary| {
             let run = RunFolder::open(Path::new(&summary.scope.folder)).ok()?;
-            // The data of the first failure is enough. An error means that none was kept.
-            let _ = run.remove_data();
             let all = failures(summary, &run, self.record.asked.keep_going).ok()?;
             let same = all.iter().find(|it| failure.is_repeated_by(it)).cloned();
+            self.finished.insert(run.path().into(), same.clone());
             let others =
                 Failure::distinct(all).into_iter().filter(|it| !failure.is_repeated_by(it));
             self.others.extend(others.filter_map(|it| Some((case.clone(), it.detail?.symptom))));
@@ -139,6 +142,18 @@ impl Reruns<'_, '_> {
         let has_failed = same.is_some();
         self.evidence.extend(same.map(|failure| (case.clone(), failure)));
         Some(has_failed)
+    }
+
+    /// Only the run that the report shows needs the nodes' data. It is the last one with the finding's evidence.
+    fn remove_other_data(&self) {
+        let failure = &self.findings.all[self.position].failure;
+        let is_shown =
+            |it: &Failure| it.evidence == failure.evidence && it.detail == failure.detail;
+        let shown = self.finished.iter().rfind(|(_, it)| it.as_ref().is_some_and(is_shown));
+        for run in self.finished.keys().filter(|it| Some(*it) != shown.map(|(run, _)| run)) {
+            // An error means that none was kept.
+            let _ = RunFolder::open(run).map(|it| it.remove_data());
+        }
     }
 
     fn goes_on(&self) -> bool {
@@ -209,6 +224,7 @@ impl Trials for Reruns<'_, '_> {
             identity.also = by_key.into_values().collect();
         }
         (finding.case, finding.rate) = (case.clone(), rate);
+        self.remove_other_data();
         if let Err(error) = self.findings.store(self.record.clone()) {
             self.end = Err(error);
         }

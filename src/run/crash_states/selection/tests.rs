@@ -22,7 +22,13 @@ fn calls(text: &str) -> Vec<RecordedCall> {
 }
 
 fn gaps_of(nodes: &[Vec<RecordedCall>]) -> Vec<Gap> {
-    gaps(nodes, &[], &(Duration::ZERO..Duration::MAX), &mut ChaCha8Rng::seed_from_u64(0))
+    gaps(
+        nodes,
+        &[],
+        &(Duration::ZERO..Duration::MAX),
+        &mut BTreeSet::new(),
+        &mut ChaCha8Rng::seed_from_u64(0),
+    )
 }
 
 /// Each power cut of each node has a digest of its own.
@@ -79,9 +85,26 @@ fn the_first_gaps_after_a_failed_call_are_taken() {
 }
 
 #[test]
+fn a_named_file_system_replaces_those_of_the_outcomes() {
+    let gap = Gap { file_system: Some(Ext4), ..gaps_of(&[calls("write log")]).remove(0) };
+    let cuts = gap.crashes().into_iter().filter_map(|it| it.power_cut);
+    assert_eq!(Vec::from_iter(cuts.map(|it| it.file_system)), [Some(Ext4); OUTCOMES.len() - 1]);
+}
+
+#[test]
+fn repeated_samples_draw_every_gap_once() {
+    let calls = [calls(&vec!["write log; fsync log"; 20].join("; "))];
+    let (mut drawn, mut random) = (BTreeSet::new(), ChaCha8Rng::seed_from_u64(0));
+    let sample =
+        || gaps(&calls, &[], &(Duration::ZERO..Duration::MAX), &mut drawn, &mut random).len();
+    let sizes = std::iter::repeat_with(sample).take_while(|size| *size > 0);
+    assert_eq!(sizes.sum::<usize>(), 40);
+}
+
+#[test]
 fn no_instant_lies_outside_the_history() {
     let during = Duration::from_secs(3)..Duration::from_secs(5);
     let calls = [calls("write a; write b; write c; write d; write e; write f")];
-    let gaps = gaps(&calls, &[], &during, &mut ChaCha8Rng::seed_from_u64(0));
+    let gaps = gaps(&calls, &[], &during, &mut BTreeSet::new(), &mut ChaCha8Rng::seed_from_u64(0));
     assert!(gaps.len() == 2 && gaps.iter().all(|it| during.contains(&it.time)));
 }

@@ -92,7 +92,7 @@ fn doubt_of_failure(state: &FailedState) -> Option<Doubt> {
         }
         _ => return None,
     };
-    Some(cause.doubt(format!("{}. {why}", words::summary(state))))
+    Some(cause.doubt(format!("{}. {why}", words::counterexample(state, None))))
 }
 
 /// `48 of 212 states, at 31 of 32 crash points`.

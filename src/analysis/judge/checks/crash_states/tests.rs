@@ -67,6 +67,14 @@ fn the_servers_are_not_blamed_for_the_host_or_the_driver() {
 }
 
 #[test]
+fn a_failed_call_replaces_the_crash_point_in_the_summary() {
+    let failed_call = Some(DiskCall { has_failed: true, ..call(Call::Write, "log", false) });
+    let exit = Symptom::Exit(Observed::new("n1".into(), ExitStatus::Code(1)));
+    let summary = words::summary(&FailedState { failed_call, ..failed(exit) });
+    assert_eq!(summary, "n1 did not start after n1's failed write to log and a crash");
+}
+
+#[test]
 fn a_loss_names_the_call_and_says_whether_the_value_was_synced() {
     let lost = |synced, unsynced| {
         let (node, key, expected) = ("n1".into(), "k".into(), Value::Int(3));
@@ -77,7 +85,7 @@ fn a_loss_names_the_call_and_says_whether_the_value_was_synced() {
     let write = |path, is_synced| Some(call(Call::Write, path, is_synced));
     assert_eq!(
         lost(write("log", true), None),
-        "an acknowledged write was lost after a power cut at n1's rename of tmp to snap. After the restart, n1 \
+        "an acknowledged write was lost after a crash at n1's rename of tmp to snap. After the restart, n1 \
          returned nil for key k instead of 3. That value had been synced to log"
     );
     assert!(lost(None, write("log", false)).ends_with("log, and had not synced it"));

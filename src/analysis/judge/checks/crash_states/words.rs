@@ -27,7 +27,11 @@ pub fn summary(state: &FailedState) -> String {
     };
     let place = state.last_cut().calls.last().map(|it| format!(" at {}'s {}", it.node, noun(it)));
     let second = if state.cut_in_recovery.is_some() { "second " } else { "" };
-    format!("{effect} after a {second}power cut{}", place.unwrap_or_default())
+    let crash = if state.last_cut().dropped.is_some() { "power cut" } else { "crash" };
+    match &state.failed_call {
+        Some(call) => format!("{effect} after {}'s failed {} and a {crash}", call.node, noun(call)),
+        None => format!("{effect} after a {second}{crash}{}", place.unwrap_or_default()),
+    }
 }
 
 /// The symptom, and the call that most likely caused it.
