@@ -113,6 +113,10 @@ published bugs and documented hazards (`--control` runs what passes):
   findings/rqlite-full-disk: a follower with a full disk skips writes
   findings/pysyncobj-power-cut: a power cut loses acknowledged writes
   findings/zookeeper-torn-write: a node does not start after a torn write
+  findings/sqlite-journal: a power cut undoes a commit
+  findings/leveldb-full-disk: synced writes after a full disk are lost
+  findings/tinydb-torn-write: a power cut damages synced values
+  findings/lowdb-power-cut: a power cut loses writes or empties the file
 
 new bugs, not reported upstream (see docs/findings.md for their controls):
   findings/zookeeper-full-disk: writes after a full disk are lost
