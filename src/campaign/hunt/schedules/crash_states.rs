@@ -14,6 +14,8 @@ use super::scale::{Scale, in_steps};
 
 /// The other runs of a hunt get this multiple of the time of its searches.
 const OTHER_RUNS: u32 = 3;
+/// The runs before the first search on a cluster. They cover the live faults, which find most bugs of replication.
+const FIRST_RUNS: usize = 3;
 /// A search gets a quarter of the hunt's remaining time, within these bounds. A shorter one is not worth its recording.
 const LENGTH: (Duration, Duration) = (Duration::from_secs(10), Duration::from_secs(120));
 const REST: Duration = Duration::from_millis(700);
@@ -45,17 +47,22 @@ pub struct Shares {
     others: Duration,
     /// The length of a search of disk errors that is still to follow.
     pending: Option<Duration>,
-    /// Whether the latest run was no search.
-    has_turn: bool,
+    /// How many other runs must precede the next search.
+    wait: usize,
 }
 
 impl Shares {
-    /// The search of the next run and its length, if one is due. The first run tests live faults, which find most bugs.
+    /// `nodes` is the number of database nodes.
+    pub fn new(nodes: usize) -> Shares {
+        Shares { wait: if nodes > 1 { FIRST_RUNS } else { 1 }, ..Shares::default() }
+    }
+
+    /// The search of the next run and its length, if one is due.
     pub fn due(&self, left: Duration) -> Option<(Subject, Duration)> {
         let length = Duration::from_secs(left.as_secs() / 4).min(LENGTH.1);
         let has_share = self.others >= OTHER_RUNS * self.searches && length >= LENGTH.0;
         match self.pending {
-            _ if !self.has_turn => None,
+            _ if self.wait > 0 => None,
             Some(length) => (3 * length <= left).then_some((Subject::DiskErrors, length)),
             None => has_share.then_some((Subject::Calls, length)),
         }
@@ -63,7 +70,7 @@ impl Shares {
 
     /// Call for each run that is drawn, with its expected time and its search.
     pub fn add(&mut self, expected: Duration, search: Option<(Subject, Duration)>) {
-        self.has_turn = search.is_none();
+        self.wait = if search.is_some() { 1 } else { self.wait.saturating_sub(1) };
         let Some((subject, length)) = search else {
             self.others += expected;
             return;
@@ -157,8 +164,8 @@ mod tests {
     use super::*;
 
     /// The searches among the runs of a hunt on one cluster, where a run takes 10 s without its search.
-    fn searches(seconds: u64) -> Vec<Option<(Subject, Duration)>> {
-        let (mut shares, mut left) = (Shares::default(), Duration::from_secs(seconds));
+    fn searches(nodes: usize, seconds: u64) -> Vec<Option<(Subject, Duration)>> {
+        let (mut shares, mut left) = (Shares::new(nodes), Duration::from_secs(seconds));
         let (run, mut runs) = (Duration::from_secs(10), Vec::new());
         while !left.is_zero() {
             let search = shares.due(left);
@@ -170,11 +177,17 @@ mod tests {
     }
 
     #[test]
+    fn a_cluster_gets_its_first_live_runs_before_a_search() {
+        assert_eq!(searches(3, 90).iter().position(Option::is_some), Some(FIRST_RUNS));
+    }
+
+    #[test]
     fn searches_take_about_a_quarter_of_a_long_hunt_and_no_part_of_a_short_one() {
-        assert!(searches(45).iter().all(Option::is_none));
-        let subjects = Vec::from_iter(searches(90).into_iter().map(|it| Some(it?.0)).take(4));
+        assert!(searches(1, 45).iter().all(Option::is_none));
+        let subjects = Vec::from_iter(searches(1, 90).into_iter().map(|it| Some(it?.0)).take(4));
         assert_eq!(subjects, [None, Some(Subject::Calls), None, Some(Subject::DiskErrors)]);
-        let spent: u64 = searches(3600).into_iter().flatten().map(|it| 10 + it.1.as_secs()).sum();
+        let spent: u64 =
+            searches(3, 3600).into_iter().flatten().map(|it| 10 + it.1.as_secs()).sum();
         assert!((800..1100).contains(&spent), "{spent}");
     }
 }

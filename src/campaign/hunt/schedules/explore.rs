@@ -116,7 +116,7 @@ impl<'a> Explorer<'a> {
             active: BTreeMap::new(),
             last_focus: None,
             crash_points: CrashPoints::default(),
-            shares: Shares::default(),
+            shares: Shares::new(space.plan.target.nodes.database().len()),
             menus: BTreeMap::new(),
             was_too_heavy: false,
             padding: Padding::default(),
