@@ -38,6 +38,7 @@ fn summary(cluster: &Cluster) -> String {
 const PAUSE: [&str; 3] = ["healthy: 2s", "{ pause: n1, for: 9s }", "healthy: 3s"];
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_proxy_that_keeps_a_paused_server_violates_a_limit_that_the_servers_meet() {
     let cluster = Cluster::start("etcd", Deployment::Processes, "none");
     let run = measure(&cluster, &cluster.url("proxy"), (ETCD_WRITE, "5000"), &PAUSE);

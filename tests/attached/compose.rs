@@ -11,6 +11,7 @@ use crate::shared;
 use crate::support::need;
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_partition_blocks_every_network_of_containers_without_a_shell() {
     let docker = Docker::start();
     let shell = docker.up("etcd", "");

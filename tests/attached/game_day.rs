@@ -65,6 +65,7 @@ fn check(seed: u64) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_sample_of_overlapping_faults_passes_as_in_the_sandbox() {
     check(0);
 }

@@ -78,6 +78,7 @@ fn check_one_way_delay(access: Access) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_delay_between_local_processes_affects_only_its_link() {
     check_one_way_delay(Access::Loopback);
 }

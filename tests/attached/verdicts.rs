@@ -33,6 +33,7 @@ fn run_on_loopback(namespace: &Namespace, cluster: &Cluster, target: &str, more:
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn etcd_on_loopback_is_cp() {
     let _groups = Groups::new();
     let namespace = Namespace::new();

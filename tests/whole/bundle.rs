@@ -59,6 +59,7 @@ fn assert_no_leaks(scene: &Scene) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn another_user_reproduces_the_failure_without_the_original_files() {
     let scene = failed_run();
     let printed = run(&scene, "bundle --runs 1 --quiet", 0);

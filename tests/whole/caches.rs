@@ -28,6 +28,7 @@ fn a_lost_purge_is_found() {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_retried_purge_arrives_after_the_heal() {
     let scene = Scene::new();
     let run = run_as(&scene.results(), ["lost-purge", "--control"]);

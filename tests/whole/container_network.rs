@@ -53,6 +53,7 @@ fn outages(run: &Run, subject: &str) -> String {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_node_without_power_is_silent_and_a_killed_process_refuses() {
     let (scene, faults) = (scene(), ["power-cut: server", "kill: server"]);
     let run = run(&scene, "processes.yaml", &faults, "peers.py wait");

@@ -21,6 +21,7 @@ fn assert_passes(data_type: &str, check: &str, setting: &str) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn yjs_merges_text_after_a_partition_and_a_crash() {
     assert_passes("text", "text", "library=yjs");
 }

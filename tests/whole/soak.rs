@@ -21,6 +21,7 @@ fn report(run: &Path, flags: &[&str]) -> Option<i32> {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn rounds_are_judged_during_the_run_and_an_interrupt_finishes_the_last() {
     let scene = Scene::new();
     let mut started =

@@ -359,6 +359,7 @@ phases: [healthy: 3s, { power-cut: all, for: 1s }, healthy: 3s, settle: 3s]
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn postgres_loses_asynchronous_commits() {
     assert_lost_commits_fail("postgres", "synchronous_commit: 'off'");
 }

@@ -18,6 +18,7 @@ services:
 "#;
 
 #[test]
+#[ignore = "long: make test-all"]
 fn a_compose_service_serves_its_published_port_again_after_a_kill() {
     let user = User::with_tiny_image();
     let phases = "phases: [{ healthy: 1s }, { kill: db, for: 500ms }, { healthy: 1s }]";

@@ -50,6 +50,7 @@ fn run_manual(commands: &[(&str, Option<&str>)]) {
 }
 
 #[test]
+#[ignore = "long: make test-all"]
 fn an_ordinary_user_runs_the_first_command_of_the_manual() {
     run_manual(&commands(manual())[..1]);
 }

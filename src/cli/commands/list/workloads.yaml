@@ -116,7 +116,7 @@ published bugs and documented hazards (`--control` runs what passes):
   findings/sqlite-journal: a power cut undoes a commit
   findings/leveldb-full-disk: synced writes after a full disk are lost
   findings/tinydb-torn-write: a power cut damages synced values
-  findings/lowdb-power-cut: a power cut loses writes or empties the file
+  findings/lowdb-power-cut: a power cut loses unsynced writes
 
 new bugs, not reported upstream (see docs/findings.md for their controls):
   findings/zookeeper-full-disk: writes after a full disk are lost
