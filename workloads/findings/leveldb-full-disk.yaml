@@ -9,6 +9,7 @@ type: register
 adapt: true
 value-size: 1KiB
 writes-per-key: 5
+rate: 20/s
 phases:
   - healthy: 500ms
   - { disk: { node: n1, full: true }, for: 600ms }

@@ -9,6 +9,7 @@ type: register
 adapt: true
 value-size: 1KiB
 writes-per-key: 5
+rate: 20/s
 phases:
   - healthy: 2s
 crash-states: 15s

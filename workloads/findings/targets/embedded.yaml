@@ -158,6 +158,7 @@ files:
       text(request).then((body) => respond(request, body, response), () => response.destroy());
     }).listen(8000, '{ip}');
 start: if [ {store} = lowdb ]; then exec node lowdb.mjs; else exec python3 -B server.py; fi
+errors: ["Fatal Python error", "^FATAL ERROR: "]
 
 http:
   port: 8000
