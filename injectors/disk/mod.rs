@@ -246,7 +246,7 @@ impl Disk {
         let (mut damage, entries) = self.shared.store.take_back(survivors.into())?;
         // A disk with a base has only the changed files, on which no server can start.
         if !self.shared.has_base() {
-            self.shared.store.copy_for_restart()?;
+            self.shared.store.copy_for_restart();
         }
         let cut = *self.cut.lock().unwrap_or_else(PoisonError::into_inner);
         self.shared.lapses().power_cut(&mut damage, cut);
@@ -311,7 +311,7 @@ impl Disk {
     /// # Errors
     /// If no matching file contains data.
     pub fn flip(&self, pattern: &str, bits: u32, seed: u64) -> io::Result<Vec<Flip>> {
-        self.shared.store.end_record();
+        self.shared.store.end_record_early();
         let flips = flip::flip(&path_of(&self.shared.store.root), pattern, bits, seed)?;
         self.forget_contents();
         Ok(flips)

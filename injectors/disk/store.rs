@@ -71,9 +71,12 @@ impl Store {
     pub fn touch(&self, inode: Inode, held: &File) -> io::Result<()> {
         let mut unsynced = self.unsynced();
         unsynced.apply(Change::Touch(inode));
+        if unsynced.record.is_none() {
+            return Ok(());
+        }
         let metadata = held.metadata()?;
         // A symbolic link has no permissions, and its target cannot be read through a descriptor's path.
-        if unsynced.record.is_some() && !metadata.is_symlink() {
+        if !metadata.is_symlink() {
             let attributes = Attributes::of(&path_of(held), &metadata)?;
             unsynced.note(|| Step::Attributes(metadata.ino(), attributes));
         }
@@ -99,8 +102,8 @@ impl Store {
     }
 
     /// Call before a change that the record cannot describe.
-    pub fn end_record(&self) {
-        self.unsynced().end_record();
+    pub fn end_record_early(&self) {
+        self.unsynced().end_record_early();
     }
 
     pub fn take_record(&self) -> Option<Record> {
@@ -129,16 +132,18 @@ impl Store {
         Ok(names)
     }
 
-    /// Replaces the [`RESTART_COPY`] by the present files, or removes it if they exceed the limit of a record.
-    pub fn copy_for_restart(&self) -> io::Result<()> {
+    /// Replaces the [`RESTART_COPY`] by the present files, before a recovery changes them. It leaves none if they exceed
+    /// the limit of a record or cannot be copied, because a power cut works without it.
+    pub fn copy_for_restart(&self) {
         let root = path_of(&self.root);
         let copy = root.join(RESTART_COPY);
-        if fs::exists(&copy)? {
-            fs::remove_dir_all(&copy)?;
+        // An error means that there is no copy.
+        let remove = || drop(fs::remove_dir_all(&copy));
+        remove();
+        let Ok(Some(image)) = Image::read(&root) else { return };
+        if fs::create_dir(&copy).and_then(|()| image.write(&copy)).is_err() {
+            remove();
         }
-        let Some(image) = Image::read(&root)? else { return Ok(()) };
-        fs::create_dir(&copy)?;
-        image.write(&copy)
     }
 
     /// Something new under that name, which `make` makes.
@@ -237,7 +242,7 @@ impl Store {
     /// Shortens a file as damage does: no power cut undoes it, and it makes nothing else durable.
     pub fn cut(&self, inode: Inode, file: &File, length: u64) -> io::Result<()> {
         let mut unsynced = self.unsynced();
-        unsynced.end_record();
+        unsynced.end_record_early();
         file.set_len(length)?;
         unsynced.apply(Change::Cut { inode, length });
         Ok(())
@@ -299,7 +304,7 @@ impl Store {
         survivors: Survivors,
     ) -> io::Result<Option<Damage>> {
         let mut unsynced = self.unsynced();
-        unsynced.end_record();
+        unsynced.end_record_early();
         unsynced.apply(Change::Commit);
         // The commit is not the program's, so on XFS it would empty every file that a rename has just replaced.
         let system = survivors.file_system.unwrap_or(FileSystem::Ext4);
@@ -355,7 +360,7 @@ impl Unsynced {
         }
     }
 
-    fn end_record(&mut self) {
+    fn end_record_early(&mut self) {
         self.record.iter_mut().for_each(|it| it.end(now()));
     }
 

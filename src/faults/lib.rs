@@ -87,6 +87,8 @@ pub struct Fault {
     pub leaves: NodeState,
     /// Whether it can destroy what a node has stored. Other faults only delay, drop or misdate its work.
     may_lose_data: bool,
+    /// Whether the records of the disks have all its lasting effects, so that a crash state can undo them.
+    is_recorded: bool,
     injector: &'static dyn Injector,
 }
 
@@ -275,6 +277,11 @@ trait Injector: Sync {
     }
 
     fn replaces_pod(&self) -> bool {
+        false
+    }
+
+    /// Whether it changes stored files without a call of the server.
+    fn damages_files(&self, _: &Options) -> bool {
         false
     }
 

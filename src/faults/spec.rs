@@ -148,6 +148,13 @@ impl FaultSpec {
         matches!(self.options.rendered(), Some(Rendered::Configurations(_)))
     }
 
+    /// Whether it changes a node's files only through its server, and leaves its configuration as it was.
+    pub fn is_recorded(&self) -> bool {
+        let options = &self.options;
+        self.kind().is_some_and(|kind| kind.is_recorded && !kind.injector.damages_files(options))
+            && !(self.reconfigures() || super::wipe::is_requested(options))
+    }
+
     /// An upgrade takes its nodes in an [order](super::kinds::upgrade::order) that is known only at run time.
     pub fn is_upgrade(&self) -> bool {
         self.fault == UPGRADE.name

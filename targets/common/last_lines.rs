@@ -21,17 +21,23 @@ impl LastLines {
     }
 
     /// Takes the next line of the log.
-    pub fn push(&mut self, line: String) {
-        self.frames = if is_stack_frame(&line) { self.frames + 1 } else { 0 };
+    pub fn push(&mut self, line: &str) {
+        self.frames = if is_stack_frame(line) { self.frames + 1 } else { 0 };
         match (self.frames, self.lines.back_mut()) {
-            (0 | 1, _) => self.lines.push_back((self.seen, line)),
+            (0 | 1, _) => self.keep(line),
             (2, Some((_, first_frame))) => first_frame.push_str(" ..."),
             _ => {}
         }
         self.seen += 1;
-        if self.lines.len() > self.count {
-            self.lines.pop_front();
-        }
+    }
+
+    fn keep(&mut self, line: &str) {
+        // A log can have millions of lines, so each takes the buffer of the one that it pushes out.
+        let is_full = self.lines.len() >= self.count;
+        let (_, mut kept) = is_full.then(|| self.lines.pop_front()).flatten().unwrap_or_default();
+        line.clone_into(&mut kept);
+        self.lines.push_back((self.seen, kept));
+        self.lines.truncate(self.count);
     }
 
     /// The number of lines before the first one that is kept, and those that are kept.
@@ -58,7 +64,7 @@ mod tests {
                 &[frame; 30],
                 &["at 5 s", frame],
             ];
-            log.concat().into_iter().for_each(|line| last.push(line.to_owned()));
+            log.concat().into_iter().for_each(|line| last.push(line));
             let expected = ["Error: no such module", &format!("{frame} ..."), "at 5 s", frame];
             assert_eq!(last.finish(), (2, expected.map(String::from).to_vec()));
         }

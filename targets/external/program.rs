@@ -495,7 +495,7 @@ fn take_stack(log: &Path) -> Option<String> {
 
 fn last_lines(log: &Path) -> Vec<String> {
     let mut last = LastLines::new(TAIL_LINES);
-    crate::bounded::log_tail(log).lines().for_each(|line| last.push(line.to_owned()));
+    crate::bounded::log_tail(log).lines().for_each(|line| last.push(line));
     last.finish().1
 }
 

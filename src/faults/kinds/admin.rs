@@ -29,6 +29,7 @@ pub const ADMIN: Fault = Fault {
     subject: Some(OPERATION),
     leaves: NodeState::Up,
     may_lose_data: true,
+    is_recorded: true,
     injector: &Admin,
 };
 

@@ -23,6 +23,7 @@ pub const CLOCK: Fault = Fault {
     subject: None,
     leaves: NodeState::Up,
     may_lose_data: false,
+    is_recorded: false,
     injector: &WallClock,
 };
 

@@ -17,6 +17,7 @@ pub const DELETE_POD: Fault = Fault {
     subject: None,
     leaves: NodeState::Ended,
     may_lose_data: true,
+    is_recorded: false,
     injector: &DeletePod,
 };
 

@@ -30,6 +30,7 @@ pub const DISK: Fault = Fault {
     subject: None,
     leaves: NodeState::Up,
     may_lose_data: true,
+    is_recorded: true,
     injector: &Disk,
 };
 
@@ -59,6 +60,10 @@ struct Tail {
 impl Injector for Disk {
     fn needs(&self, _: &Options) -> Needs {
         Needs { disk: true, ..Needs::default() }
+    }
+
+    fn damages_files(&self, options: &Options) -> bool {
+        asked(options).is_ok_and(|asked| asked.flip.is_some() || asked.truncate.is_some())
     }
 
     fn validate(&self, options: &Options) -> Vec<InvalidOption> {

@@ -22,6 +22,7 @@ pub const KILL: Fault = Fault {
     subject: None,
     leaves: NodeState::Ended,
     may_lose_data: true,
+    is_recorded: true,
     injector: &Kill,
 };
 

@@ -24,6 +24,7 @@ pub const MEMBER: Fault = Fault {
     subject: Some("remove"),
     leaves: NodeState::Outside,
     may_lose_data: true,
+    is_recorded: false,
     injector: &Member,
 };
 

@@ -20,6 +20,7 @@ pub const NAME: Fault = Fault {
     subject: None,
     leaves: NodeState::Up,
     may_lose_data: false,
+    is_recorded: false,
     injector: &Look,
 };
 

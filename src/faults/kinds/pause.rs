@@ -20,6 +20,7 @@ pub const PAUSE: Fault = Fault {
     subject: None,
     leaves: NodeState::Frozen,
     may_lose_data: false,
+    is_recorded: true,
     injector: &Pause,
 };
 

@@ -28,6 +28,7 @@ pub const PAUSE_CLIENTS: Fault = Fault {
     subject: None,
     leaves: NodeState::Up,
     may_lose_data: false,
+    is_recorded: true,
     injector: &PauseClients,
 };
 

@@ -28,6 +28,7 @@ pub const POWER_CUT: Fault = Fault {
     subject: None,
     leaves: NodeState::Ended,
     may_lose_data: true,
+    is_recorded: true,
     injector: &PowerCut,
 };
 

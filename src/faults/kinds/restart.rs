@@ -31,6 +31,7 @@ pub const RESTART: Fault = Fault {
     subject: None,
     leaves: NodeState::Ended,
     may_lose_data: true,
+    is_recorded: true,
     injector: &Restart,
 };
 

@@ -25,6 +25,7 @@ pub const RUN: Fault = Fault {
     subject: Some(COMMAND),
     leaves: NodeState::Up,
     may_lose_data: true,
+    is_recorded: false,
     injector: &Run,
 };
 

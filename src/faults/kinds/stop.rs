@@ -25,6 +25,7 @@ pub const STOP: Fault = Fault {
     subject: None,
     leaves: NodeState::Ended,
     may_lose_data: true,
+    is_recorded: true,
     injector: &Stop,
 };
 

@@ -29,6 +29,7 @@ pub const STUTTER: Fault = Fault {
     subject: None,
     leaves: NodeState::Up,
     may_lose_data: false,
+    is_recorded: true,
     injector: &Stutter,
 };
 

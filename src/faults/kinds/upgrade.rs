@@ -26,6 +26,7 @@ pub(crate) const UPGRADE: Fault = Fault {
     subject: None,
     leaves: NodeState::Ended,
     may_lose_data: true,
+    is_recorded: false,
     injector: &Upgrade,
 };
 

@@ -10,8 +10,10 @@ use crate::arguments::Arguments;
 use crate::workload::CRASH_STATES;
 
 pub(super) fn apply(mut plan: RunSpec) -> Result<RunSpec, Mistakes> {
-    let why = plan.why_no_crash_states().filter(|_| plan.workload.searches_crash_states());
-    let Some(why) = why else { return Ok(plan) };
+    if !plan.workload.searches_crash_states() {
+        return Ok(plan);
+    }
+    let Some(why) = plan.why_no_crash_states() else { return Ok(plan) };
     let message = format!("crash states cannot be searched: {why}");
     if plan.decisions.audit {
         plan.workload.crash_states = Duration::ZERO;

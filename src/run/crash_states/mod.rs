@@ -13,15 +13,12 @@ mod selection;
 
 use std::collections::BTreeSet;
 use std::io;
-use std::ops::Range;
 use std::time::Duration;
 
 use evidence::Calls;
 use nodes::Nodes;
 use probes::Probes;
-use rand::SeedableRng;
-use rand_chacha::ChaCha8Rng;
-use selection::{Gap, Kind, State};
+use selection::{Gap, Kind, Sampler, State};
 use splitbrain_analysis::input::history;
 use splitbrain_checkers::history::{History, Name, Operation, Outcome, Time};
 use splitbrain_faults::common_file_system;
@@ -55,9 +52,7 @@ struct Search<'a> {
     trails: Vec<Trail<'a>>,
     nodes: Nodes<'a>,
     probes: Probes<'a>,
-    random: ChaCha8Rng,
-    /// The times of the gaps that have been drawn.
-    drawn: BTreeSet<Duration>,
+    sampler: Sampler,
     began: Instant,
     /// The kinds of gap in a recovery that have been tested, and how many states they had.
     recovery_kinds: BTreeSet<Kind>,
@@ -113,8 +108,7 @@ impl<'a> Search<'a> {
             trails: audit::trails(plan.workload.data_type, history),
             nodes: Nodes::new(session),
             probes: Probes::new(plan, session),
-            random: ChaCha8Rng::seed_from_u64(plan.seed),
-            drawn: BTreeSet::new(),
+            sampler: Sampler::new(plan.seed, common_file_system(plan.workload.faults())),
             began: Instant::now(),
             recovery_kinds: BTreeSet::new(),
             recovery_states: 0,
@@ -150,8 +144,7 @@ impl<'a> Search<'a> {
         let mut seen = BTreeSet::new();
         loop {
             let gaps = self.gaps(calls);
-            let mut states = self.nodes.states(calls, &gaps).await?;
-            states.retain(|it| seen.insert(it.digests.clone()));
+            let states = self.nodes.states(calls, &gaps, &mut seen).await?;
             self.result.states += states.len();
             self.result.points.extend(states.iter().flat_map(|it| it.points.clone()));
             for state in &states {
@@ -179,20 +172,7 @@ impl<'a> Search<'a> {
         // Until the first acknowledgement, the tables of the workload may not exist.
         let start = acknowledgements.first().copied().unwrap_or(Duration::MAX);
         let end = calls.monotonic(self.result.record_ended.unwrap_or(self.history.end));
-        self.draw_gaps(calls, &acknowledgements, &(start..end))
-    }
-
-    fn draw_gaps(
-        &mut self,
-        calls: &Calls,
-        acknowledgements: &[Duration],
-        during: &Range<Duration>,
-    ) -> Vec<Gap> {
-        let (drawn, random) = (&mut self.drawn, &mut self.random);
-        let mut gaps = selection::gaps(&calls.calls, acknowledgements, during, drawn, random);
-        let file_system = common_file_system(self.plan.workload.faults());
-        gaps.iter_mut().for_each(|it| it.file_system = file_system);
-        gaps
+        self.sampler.gaps(&calls.calls, &acknowledgements, &(start..end))
     }
 
     /// Tests a state of the history's record, and perhaps some of its recovery.
@@ -242,13 +222,14 @@ impl<'a> Search<'a> {
         since: Time,
     ) -> io::Result<()> {
         let during = calls.monotonic(since)..calls.ended.unwrap_or(calls.monotonic(self.now()));
-        let mut gaps = self.draw_gaps(calls, &[], &during);
+        let mut gaps = self.sampler.gaps(&calls.calls, &[], &during);
         gaps.sort_by_key(|it| std::cmp::Reverse(it.kind.unsynced.len()));
         for gap in gaps {
             if !self.has_turn_for_recovery() || !self.recovery_kinds.insert(gap.kind.clone()) {
                 continue;
             }
-            for state in self.nodes.states(calls, &[gap]).await?.iter().filter(|it| it.is_total) {
+            let states = self.nodes.states(calls, &[gap], &mut BTreeSet::new()).await?;
+            for state in states.iter().filter(|it| it.is_total) {
                 if self.is_over() {
                     return Ok(());
                 }

@@ -1,5 +1,6 @@
 //! The disks and the servers of all nodes, as the search uses them.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 
@@ -53,10 +54,16 @@ impl<'a> Nodes<'a> {
         })
     }
 
-    pub async fn states(&self, calls: &Calls, gaps: &[Gap]) -> io::Result<Vec<State>> {
+    /// See [`selection::states`].
+    pub async fn states(
+        &self,
+        calls: &Calls,
+        gaps: &[Gap],
+        seen: &mut BTreeSet<Vec<u64>>,
+    ) -> io::Result<Vec<State>> {
         let crashes = selection::crashes(gaps);
         let digests = self.disks.iter().map(|it| it.crash_state_digests(calls.record, &crashes));
-        Ok(selection::states(gaps, &try_join_all(digests).await?))
+        Ok(selection::states(gaps, &try_join_all(digests).await?, seen))
     }
 
     /// Gives the nodes the files of a state, and returns what it lacks. The servers must be down.

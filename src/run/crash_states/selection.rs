@@ -3,12 +3,13 @@
 //! A state belongs to the gap between two calls of one node. Its instant is the end of that gap, because by then the
 //! most writes were acknowledged. Times are on `CLOCK_MONOTONIC`.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
-use rand::Rng;
 use rand::seq::SliceRandom;
+use rand::{Rng, SeedableRng};
+use rand_chacha::ChaCha8Rng;
 use splitbrain_faults::{At, Call};
 use splitbrain_injectors::disk::FileSystem::{self, Ext4, Xfs};
 use splitbrain_injectors::disk::{Crash, RecordedCall, Survival};
@@ -61,7 +62,7 @@ pub struct Gap {
     rank: usize,
     seed: u64,
     /// Set if all its states are those of one file system.
-    pub file_system: Option<FileSystem>,
+    file_system: Option<FileSystem>,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -72,8 +73,6 @@ pub struct State {
     pub is_total: bool,
     /// Also those of the equal states that it replaces.
     pub points: BTreeSet<Point>,
-    /// Those of each node's files.
-    pub digests: Vec<u64>,
 }
 
 impl State {
@@ -96,42 +95,60 @@ impl Gap {
     }
 }
 
-/// Some gaps of each kind, in the order of their times. `calls` has those of each node, and `acknowledgements` ascend.
-/// `drawn` has the times of the gaps of earlier samples, which are left out, and gets those of this one.
-pub fn gaps(
-    calls: &[Vec<RecordedCall>],
-    acknowledgements: &[Duration],
-    during: &Range<Duration>,
-    drawn: &mut BTreeSet<Duration>,
-    random: &mut impl Rng,
-) -> Vec<Gap> {
-    let mut kinds: BTreeMap<_, Vec<Gap>> = BTreeMap::new();
-    for (node, calls) in calls.iter().enumerate() {
-        let gaps = gaps_of_node(node, calls, acknowledgements, during);
-        for gap in gaps.into_iter().filter(|it| !drawn.contains(&it.time)) {
-            kinds.entry(gap.kind.clone()).or_default().push(Gap { seed: random.random(), ..gap });
+/// Draws gaps, and each of them only once.
+pub struct Sampler {
+    random: ChaCha8Rng,
+    /// The times of the gaps that have been drawn.
+    drawn: BTreeSet<Duration>,
+    file_system: Option<FileSystem>,
+}
+
+impl Sampler {
+    /// With a `file_system`, all states are those of that one.
+    pub fn new(seed: u64, file_system: Option<FileSystem>) -> Sampler {
+        Sampler { random: ChaCha8Rng::seed_from_u64(seed), drawn: BTreeSet::new(), file_system }
+    }
+
+    /// Some gaps of each kind, in the order of their times. `calls` has those of each node, and `acknowledgements` ascend.
+    pub fn gaps(
+        &mut self,
+        calls: &[Vec<RecordedCall>],
+        acknowledgements: &[Duration],
+        during: &Range<Duration>,
+    ) -> Vec<Gap> {
+        let Sampler { random, drawn, file_system } = self;
+        let mut kinds: BTreeMap<_, Vec<Gap>> = BTreeMap::new();
+        for (node, calls) in calls.iter().enumerate() {
+            let gaps = gaps_of_node(node, calls, acknowledgements, during);
+            for gap in gaps.into_iter().filter(|it| !drawn.contains(&it.time)) {
+                kinds.entry(gap.kind.clone()).or_default().push(Gap {
+                    seed: random.random(),
+                    file_system: *file_system,
+                    ..gap
+                });
+            }
         }
+        let mut kinds = Vec::from_iter(kinds.into_values());
+        for gaps in &mut kinds {
+            gaps.shuffle(random);
+            // A compaction soon replaces what a failed call has damaged.
+            gaps.sort_by_key(|it| (it.since_failure, !it.is_suspicious));
+        }
+        // A server may refuse a state after a failed call, so that another one has to cover the point.
+        kinds.sort_by_key(|gaps| (gaps[0].kind.failure.is_some(), !gaps[0].is_suspicious));
+        let (mut chosen, mut covered) = (Vec::new(), BTreeSet::new());
+        for (occurrence, gap) in kinds.into_iter().flat_map(|it| (0..OCCURRENCES).zip(it)) {
+            let known = covered.len();
+            covered.extend(gap.kind.points.clone());
+            let rank = 3 * occurrence + usize::from(covered.len() == known);
+            chosen.push(Gap { rank, ..gap });
+        }
+        chosen.sort_by_key(|it| it.rank);
+        chosen.truncate(MOST_GAPS.max(chosen.partition_point(|it| it.rank == 0)));
+        chosen.sort_by_key(|it| it.time);
+        drawn.extend(chosen.iter().map(|it| it.time));
+        chosen
     }
-    let mut kinds = Vec::from_iter(kinds.into_values());
-    for gaps in &mut kinds {
-        gaps.shuffle(random);
-        // A compaction soon replaces what a failed call has damaged.
-        gaps.sort_by_key(|it| (it.since_failure, !it.is_suspicious));
-    }
-    // A server may refuse a state after a failed call, so that another one has to cover the point.
-    kinds.sort_by_key(|gaps| (gaps[0].kind.failure.is_some(), !gaps[0].is_suspicious));
-    let (mut chosen, mut covered) = (Vec::new(), BTreeSet::new());
-    for (occurrence, gap) in kinds.into_iter().flat_map(|it| (0..OCCURRENCES).zip(it)) {
-        let known = covered.len();
-        covered.extend(gap.kind.points.clone());
-        let rank = 3 * occurrence + usize::from(covered.len() == known);
-        chosen.push(Gap { rank, ..gap });
-    }
-    chosen.sort_by_key(|it| it.rank);
-    chosen.truncate(MOST_GAPS.max(chosen.partition_point(|it| it.rank == 0)));
-    chosen.sort_by_key(|it| it.time);
-    drawn.extend(chosen.iter().map(|it| it.time));
-    chosen
 }
 
 fn gaps_of_node(
@@ -186,11 +203,12 @@ pub fn crashes(gaps: &[Gap]) -> Vec<Crash> {
 }
 
 /// The distinct states, in the order in which to test them. `digests` has those of the [`crashes`] for each node.
+/// `seen` has the digests of earlier states, which are left out, and gets those of these.
 ///
 /// Every crash point has a state before any has many. A suspicious gap is one step ahead, and a power cut of one node
 /// two behind that of all, which loses at least as much.
-pub fn states(gaps: &[Gap], digests: &[Vec<u64>]) -> Vec<State> {
-    let mut distinct: HashMap<Vec<u64>, (usize, State)> = HashMap::new();
+pub fn states(gaps: &[Gap], digests: &[Vec<u64>], seen: &mut BTreeSet<Vec<u64>>) -> Vec<State> {
+    let mut distinct: BTreeMap<Vec<u64>, (usize, State)> = BTreeMap::new();
     for (number, gap) in gaps.iter().enumerate() {
         let digest = |node: usize, outcome| digests[node][number * OUTCOMES.len() + outcome];
         let mut own = BTreeSet::new();
@@ -208,13 +226,13 @@ pub fn states(gaps: &[Gap], digests: &[Vec<u64>]) -> Vec<State> {
                     rank = rank.min(earlier_rank);
                     points.extend(earlier.points);
                 }
-                let state = State { node: gap.node, crash, is_total, points, digests: key.clone() };
-                distinct.insert(key, (rank, state));
+                distinct.insert(key, (rank, State { node: gap.node, crash, is_total, points }));
             }
         }
     }
-    let mut states = Vec::from_iter(distinct.into_values());
-    states.sort_by_key(|(rank, state)| (*rank, state.digests.clone()));
+    let unseen = distinct.into_iter().filter_map(|(key, it)| seen.insert(key).then_some(it));
+    let mut states = Vec::from_iter(unseen);
+    states.sort_by_key(|(rank, _)| *rank);
     states.into_iter().map(|(_, state)| state).collect()
 }
 

@@ -1,25 +1,6 @@
 //! `crash-states`: which runs can search the states that a power cut could have left.
 
-use splitbrain_faults::{FaultSpec, wipe};
-
 use crate::{Check, RunSpec, WorkloadSpec};
-
-/// The faults that change a node's files only through its server, and leave its configuration as it was.
-const RECORDED_FAULTS: [&str; 11] = [
-    "admin",
-    "disk",
-    "kill",
-    "link",
-    "partition",
-    "pause",
-    "pause-clients",
-    "power-cut",
-    "restart",
-    "stop",
-    "stutter",
-];
-/// These options of `disk` change files without a call.
-const DAMAGE: [&str; 2] = ["flip", "truncate"];
 
 impl WorkloadSpec {
     pub fn searches_crash_states(&self) -> bool {
@@ -49,16 +30,9 @@ impl RunSpec {
         {
             "the workload allows lost writes".into()
         } else {
-            let fault = workload.faults().find(|it| !is_recorded(it))?;
+            let fault = workload.faults().find(|it| !it.is_recorded())?;
             let name = fault.display_name(&target.nodes.all_names());
             format!("the effect of \"{name}\" cannot be undone")
         })
     }
-}
-
-fn is_recorded(fault: &FaultSpec) -> bool {
-    let has_damage =
-        fault.fault == "disk" && DAMAGE.iter().any(|it| fault.options.value(it).is_some());
-    RECORDED_FAULTS.contains(&fault.fault.as_str())
-        && !(has_damage || fault.reconfigures() || wipe::is_requested(&fault.options))
 }

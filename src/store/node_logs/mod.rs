@@ -191,7 +191,10 @@ impl Logs {
         let mut last = LastLines::new(count);
         let _ = self.each_line(log, |Line { text, .. }| {
             let end = (LONGEST_LAST_LINE..text.len()).find(|at| text.is_char_boundary(*at));
-            last.push(end.map_or_else(|| text.to_owned(), |end| format!("{}...", &text[..end])));
+            match end {
+                Some(end) => last.push(&format!("{}...", &text[..end])),
+                None => last.push(text),
+            }
         });
         last.finish()
     }

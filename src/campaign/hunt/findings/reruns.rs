@@ -61,7 +61,6 @@ impl<'a> Findings<'a> {
                 measure_until: now + time,
                 evidence: Vec::new(),
                 others: Vec::new(),
-                finished: BTreeMap::new(),
                 least_measured: LEAST_MEASURED,
                 runs: 0,
                 end: Ok(None),
@@ -89,12 +88,10 @@ struct Reruns<'a, 'b> {
     record: &'a Record,
     shrink_until: Instant,
     measure_until: Instant,
-    /// The counterexample of each case that failed.
-    evidence: Vec<(Case, Failure)>,
+    /// The counterexample of each case that failed, and the directory of its run if that is a rerun.
+    evidence: Vec<(Case, Failure, Option<PathBuf>)>,
     /// The symptoms of other findings that a case has shown.
     others: Vec<(Case, Symptom)>,
-    /// The directory of each run so far, and its failure if that repeats the finding.
-    finished: BTreeMap<PathBuf, Option<Failure>>,
     /// The least runs of the next measurement.
     least_measured: usize,
     /// Those that have started. Each has its own seed, as in `run --times`.
@@ -123,7 +120,12 @@ impl Reruns<'_, '_> {
             let run = RunFolder::open(Path::new(&summary.scope.folder)).ok()?;
             let all = failures(summary, &run, self.record.asked.keep_going).ok()?;
             let same = all.iter().find(|it| failure.is_repeated_by(it)).cloned();
-            self.finished.insert(run.path().into(), same.clone());
+            match &same {
+                Some(same) => {
+                    self.evidence.push((case.clone(), same.clone(), Some(run.path().into())));
+                }
+                None => remove_data(run.path()),
+            }
             let others =
                 Failure::distinct(all).into_iter().filter(|it| !failure.is_repeated_by(it));
             self.others.extend(others.filter_map(|it| Some((case.clone(), it.detail?.symptom))));
@@ -139,21 +141,17 @@ impl Reruns<'_, '_> {
         if status != Some(Status::Pass) && self.goes_on() {
             self.end = Ok(self.pool.bars().suspend(|| self.findings.controls.recovered()).err());
         }
-        let has_failed = same.is_some();
-        self.evidence.extend(same.map(|failure| (case.clone(), failure)));
-        Some(has_failed)
+        Some(same.is_some())
     }
 
-    /// Only the run that the report shows needs the nodes' data. It is the last one with the finding's evidence.
+    /// Only the last run with the finding's evidence needs the nodes' data, because the report shows that one.
     fn remove_other_data(&self) {
-        let failure = &self.findings.all[self.position].failure;
-        let is_shown =
-            |it: &Failure| it.evidence == failure.evidence && it.detail == failure.detail;
-        let shown = self.finished.iter().rfind(|(_, it)| it.as_ref().is_some_and(is_shown));
-        for run in self.finished.keys().filter(|it| Some(*it) != shown.map(|(run, _)| run)) {
-            // An error means that none was kept.
-            let _ = RunFolder::open(run).map(|it| it.remove_data());
-        }
+        let Failure { evidence, detail, .. } = &self.findings.all[self.position].failure;
+        let runs = self.evidence.iter().filter_map(|(_, it, run)| Some((run.as_deref()?, it)));
+        let showing =
+            runs.clone().filter(|(_, it)| it.has_evidence(evidence) && it.detail == *detail);
+        let shown = showing.map(|(run, _)| run).max();
+        runs.map(|(run, _)| run).filter(|run| Some(*run) != shown).for_each(remove_data);
     }
 
     fn goes_on(&self) -> bool {
@@ -195,6 +193,11 @@ impl Reruns<'_, '_> {
     }
 }
 
+fn remove_data(run: &Path) {
+    // An error means that none was kept.
+    let _ = RunFolder::open(run).map(|it| it.remove_data());
+}
+
 impl Trials for Reruns<'_, '_> {
     fn run(&mut self, case: &Case, stage: Stage) -> Option<Rate> {
         let (until, least) = match stage {
@@ -214,8 +217,8 @@ impl Trials for Reruns<'_, '_> {
 
     fn keep(&mut self, case: &Case, rate: Rate) {
         let finding = &mut self.findings.all[self.position];
-        self.evidence.insert(0, (finding.case.clone(), finding.failure.clone()));
-        if let Some((_, evidence)) = self.evidence.iter().rfind(|(failed, _)| failed == case) {
+        self.evidence.insert(0, (finding.case.clone(), finding.failure.clone(), None));
+        if let Some((_, evidence, _)) = self.evidence.iter().rfind(|(failed, ..)| failed == case) {
             finding.failure.clone_from(evidence);
         }
         if let Some(identity) = &mut finding.identity {

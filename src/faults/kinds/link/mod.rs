@@ -66,6 +66,7 @@ pub const LINK: Fault = Fault {
     subject: None,
     leaves: NodeState::Up,
     may_lose_data: false,
+    is_recorded: true,
     injector: &BadLinks,
 };
 

@@ -29,6 +29,7 @@ pub const LOAD: Fault = Fault {
     subject: None,
     leaves: NodeState::Up,
     may_lose_data: false,
+    is_recorded: false,
     injector: &Load,
 };
 

@@ -26,6 +26,7 @@ pub const PARTITION: Fault = Fault {
     subject: None,
     leaves: NodeState::Up,
     may_lose_data: false,
+    is_recorded: true,
     injector: &PartitionInjector,
 };
 

@@ -1,6 +1,3 @@
-use rand::SeedableRng;
-use rand_chacha::ChaCha8Rng;
-
 use super::*;
 
 /// One call per second, from 1 s on. A call that ends in `!` is never synced.
@@ -21,14 +18,14 @@ fn calls(text: &str) -> Vec<RecordedCall> {
     (1..).zip(text.split("; ")).map(call).collect()
 }
 
+const ALWAYS: Range<Duration> = Duration::ZERO..Duration::MAX;
+
 fn gaps_of(nodes: &[Vec<RecordedCall>]) -> Vec<Gap> {
-    gaps(
-        nodes,
-        &[],
-        &(Duration::ZERO..Duration::MAX),
-        &mut BTreeSet::new(),
-        &mut ChaCha8Rng::seed_from_u64(0),
-    )
+    Sampler::new(0, None).gaps(nodes, &[], &ALWAYS)
+}
+
+fn states_of(gaps: &[Gap], digests: &[Vec<u64>]) -> Vec<State> {
+    states(gaps, digests, &mut BTreeSet::new())
 }
 
 /// Each power cut of each node has a digest of its own.
@@ -41,7 +38,7 @@ fn a_rare_call_is_covered_before_a_frequent_one_is_repeated() {
     let frequent = vec!["write log; fsync log"; 200].join("; ");
     let gaps = gaps_of(&[calls(&format!("{frequent}; rename snap; unlink log; {frequent}"))]);
     assert!(gaps.len() <= 3 * OCCURRENCES && gaps.is_sorted_by_key(|it| it.time));
-    let states = states(&gaps, &all_distinct(&gaps, 1));
+    let states = states_of(&gaps, &all_distinct(&gaps, 1));
     assert_eq!(states.len(), gaps.len() * OUTCOMES.len());
     let covered = BTreeSet::from_iter(states[..5].iter().flat_map(|it| &it.points));
     assert_eq!(covered.len(), 8);
@@ -50,23 +47,30 @@ fn a_rare_call_is_covered_before_a_frequent_one_is_repeated() {
 #[test]
 fn a_rename_before_its_sync_comes_first() {
     let gaps = gaps_of(&[calls("write log; fsync log; rename snap!; fsync .; unlink log")]);
-    let first = &states(&gaps, &all_distinct(&gaps, 1))[0];
+    let first = &states_of(&gaps, &all_distinct(&gaps, 1))[0];
     assert_eq!(first.crash.time, Duration::from_secs(4) - Duration::from_nanos(1));
 }
 
 #[test]
 fn equal_states_are_tested_once_at_the_latest_instant() {
     let gaps = gaps_of(&[calls("write log; fsync log; unlink log")]);
-    let [state] = &states(&gaps, &[vec![7; crashes(&gaps).len()]])[..] else {
+    let [state] = &states_of(&gaps, &[vec![7; crashes(&gaps).len()]])[..] else {
         panic!("not one state")
     };
     assert_eq!((state.crash.time, state.points.len()), (gaps[2].time, 5));
 }
 
 #[test]
+fn a_later_sample_has_no_state_of_an_earlier_one() {
+    let (gaps, mut seen) = (gaps_of(&[calls("write log")]), BTreeSet::new());
+    let counts = [(); 2].map(|()| states(&gaps, &all_distinct(&gaps, 1), &mut seen).len());
+    assert_eq!(counts, [OUTCOMES.len(), 0]);
+}
+
+#[test]
 fn the_other_nodes_keep_everything_when_one_loses_power() {
     let gaps = gaps_of(&[calls("write log"), Vec::new()]);
-    let states = states(&gaps, &all_distinct(&gaps, 2));
+    let states = states_of(&gaps, &all_distinct(&gaps, 2));
     assert_eq!(states.len(), 2 * OUTCOMES.len() - 1, "a kill of one is a kill of all");
     let loses_power = |state: &State| [0, 1].map(|it| state.crash_of(it).power_cut.is_some());
     assert_eq!(loses_power(&states[0]), [true, true]);
@@ -86,7 +90,7 @@ fn the_first_gaps_after_a_failed_call_are_taken() {
 
 #[test]
 fn a_named_file_system_replaces_those_of_the_outcomes() {
-    let gap = Gap { file_system: Some(Ext4), ..gaps_of(&[calls("write log")]).remove(0) };
+    let gap = Sampler::new(0, Some(Ext4)).gaps(&[calls("write log")], &[], &ALWAYS).remove(0);
     let cuts = gap.crashes().into_iter().filter_map(|it| it.power_cut);
     assert_eq!(Vec::from_iter(cuts.map(|it| it.file_system)), [Some(Ext4); OUTCOMES.len() - 1]);
 }
@@ -94,9 +98,8 @@ fn a_named_file_system_replaces_those_of_the_outcomes() {
 #[test]
 fn repeated_samples_draw_every_gap_once() {
     let calls = [calls(&vec!["write log; fsync log"; 20].join("; "))];
-    let (mut drawn, mut random) = (BTreeSet::new(), ChaCha8Rng::seed_from_u64(0));
-    let sample =
-        || gaps(&calls, &[], &(Duration::ZERO..Duration::MAX), &mut drawn, &mut random).len();
+    let mut sampler = Sampler::new(0, None);
+    let sample = || sampler.gaps(&calls, &[], &ALWAYS).len();
     let sizes = std::iter::repeat_with(sample).take_while(|size| *size > 0);
     assert_eq!(sizes.sum::<usize>(), 40);
 }
@@ -105,6 +108,6 @@ fn repeated_samples_draw_every_gap_once() {
 fn no_instant_lies_outside_the_history() {
     let during = Duration::from_secs(3)..Duration::from_secs(5);
     let calls = [calls("write a; write b; write c; write d; write e; write f")];
-    let gaps = gaps(&calls, &[], &during, &mut BTreeSet::new(), &mut ChaCha8Rng::seed_from_u64(0));
+    let gaps = Sampler::new(0, None).gaps(&calls, &[], &during);
     assert!(gaps.len() == 2 && gaps.iter().all(|it| during.contains(&it.time)));
 }
