@@ -17,3 +17,12 @@ phases:
   - { link: { node: clients, reset: 10% }, for: 15s }
   - healthy: 3s
   - settle: 10s
+
+# `NodePgSession.transaction` takes a connection from the pool, and runs `BEGIN`
+# before the `try` block that releases it. Once all ten connections have leaked,
+# every query waits forever.
+#
+# Drizzle also adds no `error` listener to that connection, and
+# `pool.on('error')` covers only idle ones. Unless the application adds a
+# listener, a reset during a transaction is an unhandled `error` event, which
+# ends the process (drizzle-team/drizzle-orm#3908).

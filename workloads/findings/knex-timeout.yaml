@@ -25,3 +25,12 @@ phases:
         for: 3s
   - healthy: 3s
   - settle: 10s
+
+# A statement that exceeds `query_timeout` keeps running on the server. When the
+# `ROLLBACK` behind it times out too, node-postgres removes it from its queue
+# unsent. `Transaction.acquireConnection` of Knex releases the connection
+# regardless.
+#
+# With `statement_timeout`, the server aborts the transaction itself.
+# https://github.com/drizzle-team/drizzle-orm/issues/6114 describes the same
+# mechanism in Drizzle.

@@ -2,6 +2,12 @@
 # NATS syncs its Raft snapshot, but not the messages that the snapshot covers.
 # After a power cut every replica waits for a leader to send them, so the stream
 # never elects one.
+
+# A replica cannot become the leader until it has those messages
+# (https://github.com/nats-io/nats-server/pull/7040).
+# https://github.com/nats-io/nats-server/issues/6964 may be the same bug.
+#
+# On an overloaded host, the result of this workload is unknown.
 target: nats@2.15.4
 set: { sync-interval: 2m }            # the default
 control: { set: { sync-interval: always } }

@@ -2,6 +2,12 @@
 # After a 503, obstore 0.12.1 repeats a conditional write. If the first attempt
 # took effect, the second fails its precondition, and the caller is told of a
 # conflict. The usual read-modify-write loop then counts twice.
+
+# The retry comes from `RetryableRequest::send` in obstore's crate
+# `object_store`. boto3 does the same through `TransientRetryableChecker` in
+# botocore, and the AWS SDK for JavaScript through `isTransientError` in
+# `@smithy/core`. https://github.com/aws/aws-sdk-java-v2/issues/6580 reports it
+# for the Java SDK.
 target: findings/seaweedfs-obstore
 env: { RETRIES: default }
 control: { env: { RETRIES: none } }

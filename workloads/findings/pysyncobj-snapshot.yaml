@@ -1,6 +1,13 @@
 # yaml-language-server: $schema=../schema.json
 # A deposed PySyncObj leader acknowledges its own uncommitted writes while it
 # receives a snapshot of several chunks.
+
+# `__onMessageReceived` raises the commit index for a snapshot chunk, even if
+# the snapshot is incomplete and the logs have not been matched. The deposed
+# leader then applies its own uncommitted entries. The workload uses 1 MB of
+# state, frequent compaction and short timers.
+#
+# The safe variant patches the library at run time, which confirms the cause.
 target: findings/pysyncobj
 set: { compact-after: 300, ballast: 1000000, snapshot-chunks: commit }
 control: { set: { compact-after: 300, ballast: 1000000, snapshot-chunks: wait } }

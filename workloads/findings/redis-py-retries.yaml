@@ -1,6 +1,12 @@
 # yaml-language-server: $schema=../schema.json
 # By default redis-py repeats a command whose response was lost, so an increment
 # counts twice (redis/redis-py#3554).
+
+# `Redis._execute_command` retries up to ten times after a connection error or a
+# timeout. Likewise, the `readyHandler` of ioredis resends every command that
+# has had no response after a reconnect. Neither knows whether the server has
+# executed the command, so both can repeat one that is not idempotent, such as
+# `INCRBY`.
 target: findings/redis-py
 set: { retry: default }
 control: { set: { retry: none } }

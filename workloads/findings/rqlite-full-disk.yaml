@@ -2,6 +2,11 @@
 # An rqlite 8.43.4 follower whose disk is full skips the writes that it cannot
 # apply, and never gets them. No version or setting of rqlite is known to pass,
 # so `--control` runs the same faults on the reference store.
+
+# If the Raft log has room and SQLite's WAL has none, `fsmApply` returns the
+# error and advances the applied index. Nothing reads that error on a follower,
+# also in the source of 10.2.7. The maintainer advises removing such a node
+# (https://github.com/rqlite/rqlite/issues/634).
 target: rqlite
 set: { read: strong }
 control: { target: reference }

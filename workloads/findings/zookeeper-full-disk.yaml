@@ -2,6 +2,19 @@
 # After a disk was full in the middle of a write, ZooKeeper 3.10.0 appends to a
 # log that recovery cannot read, so a restart loses acknowledged writes. It
 # passes with `slow: 10ms` in place of `full`, and no `until`.
+
+# `FileTxnLog` keeps its `BufferedOutputStream` after the failed write. The
+# stream later writes its whole buffer again, behind the part that had fit. The
+# node appends and acknowledges further transactions, but recovery stops reading
+# that file at the duplicated bytes and logs "Last transaction was partial".
+# Unless a snapshot covers those transactions, the next restart loses them.
+#
+# This workload fills the disks of all nodes, so the acknowledged writes are
+# gone. If a node has begun another log file, it instead logs a digest mismatch,
+# rejoins and keeps serving old values.
+#
+# ZOOKEEPER-4882 (https://github.com/apache/zookeeper/pull/2268) also follows a
+# disk error, but loses the transactions that a node never wrote.
 target: zookeeper@3.10.0
 
 type: register
