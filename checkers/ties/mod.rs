@@ -8,8 +8,7 @@
 //! That search uses the checker as its theory solver, as lazy SMT does (Barrett and others, "Satisfiability modulo
 //! theories", 2009). Each counterexample rules out a part of an order, and the next order avoids all those parts.
 //! It relies on one property of a model: a violation remains one if more operations precede each other.
-//! Each attempt checks the whole history, so it is first ordered by its revisions or offsets, or in short windows.
-//! Each violation that spans several windows, as in a long queue, still takes a few checks of the whole history.
+//! Each attempt checks the whole history, so it is first ordered by its revisions or offsets, or in windows.
 //!
 //! [`Checker::run`](crate::checker::Checker::run) and the [ladder](crate::ladder) do this. The functions of a single
 //! checker's module do not.

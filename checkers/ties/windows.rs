@@ -1,14 +1,17 @@
 //! A first order for the ties of a long history, found in overlapping windows.
 //!
-//! A window lacks the state that precedes it, so its order is only a guess. The search on the whole history verifies
-//! that guess, and has few ties left to repair.
+//! A window lacks the state that precedes it, so its order is only a guess. A violation that spans several windows,
+//! as in a long queue, is repaired by a further pass with longer ones. The search on the whole history verifies the
+//! last guess, and has few ties left to repair.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
+use std::iter::successors;
 use std::ops::Range;
 
 use super::layout::{Ties, Transition};
 use super::past::{Context, Past};
-use super::{Decision, Search};
+use super::{Decision, STEPS_PER_CHECK, Search};
 use crate::finding::Finding;
 use crate::history::History;
 use crate::limits::Budget;
@@ -19,7 +22,10 @@ const OVERLAP: (usize, usize) = (32, 6);
 const LENGTH: usize = 4;
 /// A history of fewer windows is searched quickly as a whole.
 const FEWEST_WINDOWS: usize = 4;
-const STEPS_PER_WINDOW: u64 = 2_000_000;
+/// The windows of each pass are so many times as long as those of the previous one.
+const GROWTH: usize = 6;
+/// The search of a window may check it so often.
+const CHECKS_PER_WINDOW: u64 = 2_500;
 /// How often the operations of a counterexample are removed from a window that is invalid in every order.
 const MOST_REMOVALS: usize = 24;
 /// After so many windows in a row without an order, the model probably depends on more of the past.
@@ -34,25 +40,45 @@ pub(super) fn presort<'h>(
     budget: &Budget<'_>,
 ) -> Option<Ties<'h>> {
     let (history, total) = (ties.history, ties.transitions.len());
-    let overlap = OVERLAP.0.max(OVERLAP.1 * total.div_ceil(ties.ranges.len()));
-    if total < FEWEST_WINDOWS * LENGTH * overlap {
-        return None;
-    }
-    let past = Past::of(history);
-    let mut transitions = ties.transitions.clone();
-    let mut failures = 0;
-    for start in (0..total).step_by((LENGTH - 1) * overlap) {
-        let whole_tie =
-            |position: usize| &ties.ranges[ties.transitions[position.min(total - 1)].tie];
-        let range: Range<usize> = whole_tie(start).start..whole_tie(start + LENGTH * overlap).end;
-        let own = &mut transitions[range];
-        let window = Window::around(history, own, &past);
-        failures = if window.sort(own, check, budget).is_some() { 0 } else { failures + 1 };
-        if failures == MOST_FAILURES || budget.is_over() {
+    let shortest = OVERLAP.0.max(OVERLAP.1 * total.div_ceil(ties.ranges.len()));
+    let overlaps = successors(Some(shortest), |it| Some(it * GROWTH));
+    let (past, mut sorted) = (LazyCell::new(|| Past::of(history)), None);
+    for overlap in overlaps.take_while(|it| FEWEST_WINDOWS * LENGTH * it <= total) {
+        let current: &Ties<'_> = sorted.as_ref().unwrap_or(ties);
+        if sorted.is_some() && !check(&current.in_recorded_order()).validity.is_invalid() {
+            break;
+        }
+        let mut transitions = current.transitions.clone();
+        let is_complete = sort_windows(ties, &mut transitions, overlap, &past, check, budget);
+        sorted = Some(Ties::new(history, transitions));
+        if !is_complete {
             break;
         }
     }
-    Some(Ties::new(history, transitions))
+    sorted
+}
+
+/// Sorts `transitions`, which are those of `ties` in some order. Returns false if it gives up before the last window.
+fn sort_windows<'h>(
+    ties: &Ties<'h>,
+    transitions: &mut [Transition],
+    overlap: usize,
+    past: &Past<'h>,
+    check: Check<'_>,
+    budget: &Budget<'_>,
+) -> bool {
+    let (total, mut failures) = (transitions.len(), 0);
+    let whole_tie = |position: usize| &ties.ranges[ties.transitions[position.min(total - 1)].tie];
+    for start in (0..total).step_by((LENGTH - 1) * overlap) {
+        let range: Range<usize> = whole_tie(start).start..whole_tie(start + LENGTH * overlap).end;
+        let own = &mut transitions[range];
+        let window = Window::around(ties.history, own, past);
+        failures = if window.sort(own, check, budget).is_some() { 0 } else { failures + 1 };
+        if failures == MOST_FAILURES || budget.is_over() {
+            return false;
+        }
+    }
+    true
 }
 
 /// The operations around some ties.
@@ -93,7 +119,8 @@ impl<'h> Window<'h> {
         let history = self.without_unexplained(history, check)?;
         let (ties, slots) = self.ties(&history, transitions);
         let first = check(&ties.in_recorded_order());
-        let search = Search::new(&ties, check, budget.apart(STEPS_PER_WINDOW));
+        let steps = CHECKS_PER_WINDOW * (history.operations.len() as u64 + STEPS_PER_CHECK);
+        let search = Search::new(&ties, check, budget.apart(steps));
         let Ok(Decision::Possible(_, order)) = search.run(first) else { return None };
         let sorted = Vec::from_iter(order.iter().map(|it| transitions[slots[*it]]));
         for (slot, transition) in slots.iter().zip(sorted) {
