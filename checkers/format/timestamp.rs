@@ -325,6 +325,7 @@ impl Chunk {
     pub(super) fn apply_fractions(&mut self) -> Option<String> {
         self.fractions.first()?;
         let latest = self.entries.iter().filter_map(|entry| entry.time).max()?;
+        // The unit is the largest in which the times fit into 64 bits of nanoseconds.
         let (scale, unit) =
             [(BILLION, "second"), (1_000_000, "millisecond"), (1_000, "microsecond")]
                 .into_iter()

@@ -81,7 +81,7 @@ fn without_a_server(partition: &Partition) -> Option<Downtime> {
     is_verified.then(|| Downtime { outages: vec![outage], is_measured: true })
 }
 
-/// The supporting containers that are no part of the database.
+/// The supporting containers, except sentinels, those that vote or hold data, and those to which a database node connects.
 fn applications(target: &TargetSpec) -> Vec<&NodeSpec> {
     let topology = target.topology();
     let is_of_database = |node: &NodeSpec| {

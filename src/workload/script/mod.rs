@@ -17,6 +17,7 @@ use super::{DataType, PLAIN, Properties};
 
 /// What the types with a script have in common.
 pub(super) const INFO: DataType = DataType {
+    // One operation in five evaluates an invariant, so a violation that is repaired quickly can go unnoticed.
     operations: &[(TRANSACTION, 4), (INVARIANT, 1)],
     needed: &[TRANSACTION, INVARIANT],
     model: "invariants",

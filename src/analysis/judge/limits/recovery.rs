@@ -99,6 +99,7 @@ fn until_served(
 fn longest_series(spans: &[Span], period: Range<Time>, fault: Time) -> Range<Time> {
     let (mut earlier, mut current) = (Vec::new(), period.start..fault);
     for span in spans.iter().filter(|it| fault < it.to && it.from < period.end) {
+        // An outage after ten times as much service is a relapse, and not the end of the failover.
         if span.from.since(current.end) >= STEADY.min(10 * span.length()) {
             earlier.push(current.clone());
             current.start = span.from;

@@ -1,5 +1,6 @@
 //! One `kubectl exec` that carries all commands and client connections of a container. A new one would
 //! take half a second for each. `stream.pl` is the other end.
+//! The kubelet serves the stream outside the pod's network, so partitions do not affect it.
 //!
 //! A frame is a kind (one byte), a channel ID and a length (four bytes each, big-endian), and the payload.
 

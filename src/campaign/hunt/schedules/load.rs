@@ -64,6 +64,7 @@ impl Load<'_> {
         let (fixed, data_type) = (self.space.fixed, workload.data_type);
         if !self.space.plan.target.types.is_keyless(data_type) {
             if !fixed.keys && data_type.is_of_registers() {
+                // Targeted keys expose both stale reads and lost writes, so a light run uses them unless the user chose its keys.
                 let is_targeted = !fixed.key_choice
                     && data_type.features().targeted_keys
                     && (self.is_light || self.pick("targeted", &[0, 1]) == 1);
