@@ -283,4 +283,9 @@ FAMILIES: dict[str, Object] = {
 }
 OBJECTS = {model: calls for models, calls in FAMILIES.items() for model in models.split()}
 # What `check` needs beside the model.
-FLAGS = {"stock": ["--initial", "1"], "semaphore": ["--initial", "1"]}
+FLAGS = {
+    "stock": ["--initial", "1"],
+    "semaphore": ["--initial", "1"],
+    # Only a level with real time depends on the order of the events in a tick.
+    "list-append": ["--isolation", "strict-serializable"],
+}

@@ -12,6 +12,7 @@ use splitbrain_checkers::checker::{Options, Scope};
 use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::format::{self, Mapping, Order};
 use splitbrain_checkers::history::History;
+use splitbrain_checkers::transactions::Level;
 use splitbrain_checkers::{keys, notation, registry};
 
 use crate::tier;
@@ -259,7 +260,8 @@ fn a_long_correct_history_of_a_coarse_clock_is_valid() {
 /// The operations that a check of the history visits, per operation, and its result.
 fn effort(model: &str, history: &History) -> (usize, Validity) {
     let (checker, visited) = (registry::find(model).unwrap(), Cell::new(0));
-    let finding = checker.in_process_order(history, &Options::default(), &|part, options| {
+    let options = Options { isolation: Some(Level::StrictSerializable), ..Options::default() };
+    let finding = checker.in_process_order(history, &options, &|part, options| {
         visited.set(visited.get() + part.operations.len());
         match checker.scope {
             Scope::Whole(check) => check(part, options),
@@ -345,6 +347,42 @@ fn stacked(each: usize) -> History {
     })
 }
 
+fn queued(each: usize) -> History {
+    let mut queue = VecDeque::new();
+    written_by(each, |call| match call.update.filter(|_| queue.len() < 50) {
+        Some(value) => {
+            queue.push_back(value);
+            format!("enqueue {value}")
+        }
+        None => {
+            queue.pop_front().map_or("dequeue -> nil".to_owned(), |it| format!("dequeue -> {it}"))
+        }
+    })
+}
+
+/// A list of 20 elements gives way to the next.
+fn listed(each: usize) -> History {
+    let (mut key, mut elements) = (0, Vec::new());
+    written_by(each, |call| {
+        if elements.len() == 20 {
+            (key, elements) = (key + 1, Vec::new());
+        }
+        let Some(value) = call.update else {
+            return format!("txn [[r {key} nil]] -> [[r {key} [{}]]]", elements.join(" "));
+        };
+        elements.push(value.to_string());
+        format!("txn [[append {key} {value}]] -> [[append {key} {value}]]")
+    })
+}
+
+fn locked(each: usize) -> History {
+    let mut is_held = false;
+    written_by(each, |_| {
+        is_held = !is_held;
+        if is_held { "acquire" } else { "release" }.to_owned()
+    })
+}
+
 /// A poll asks for the last message.
 fn logged(each: usize) -> History {
     let mut length = 0;
@@ -380,13 +418,16 @@ fn watched(each: usize) -> History {
 #[test]
 fn the_search_for_an_order_is_linear_for_models_that_depend_on_the_past() {
     type Generator = fn(usize) -> History;
-    let models: [(&str, Generator); 7] = [
+    let models: [(&str, Generator); 10] = [
         ("append-string", appends),
         ("multi-register", transactions),
         ("versioned-kv", |each| versioned(each, "version")),
         ("versioned-kv", |each| versioned(each, "revision")),
         ("watch", watched),
         ("stack", stacked),
+        ("fifo-queue", queued),
+        ("list-append", listed),
+        ("mutex", locked),
         ("log", logged),
     ];
     for (model, history) in models {

@@ -123,11 +123,9 @@ impl<'s> Search<'s> {
         let mut proofs = Vec::new();
         while let Some(witness) = finding.validity.witness() {
             let order = orders.current();
-            let proof = match self.narrow(order, witness)? {
-                Some(proof) if witness.is_minimal() => proof,
-                Some(proof) => self.minimised(proof)?,
-                None => self.minimised(Proof { part: order.to_vec(), finding })?,
-            };
+            let narrowed = self.narrow(order, witness)?;
+            let proof = self
+                .minimised(narrowed.unwrap_or_else(|| Proof { part: order.to_vec(), finding }))?;
             let core = orders.forbid(&proof.part, &self.budget)?;
             proofs.push(proof);
             if let Some(core) = core {
@@ -160,6 +158,9 @@ impl<'s> Search<'s> {
         let needed = minimise(&Vec::from_iter(0..proof.part.len()), &mut |slots| {
             self.check(&part_at(slots)).map_or(true, |it| it.validity.is_invalid())
         });
+        if needed.len() == proof.part.len() {
+            return Ok(proof);
+        }
         let part = part_at(&needed);
         let finding = self.check(&part)?;
         Ok(if finding.validity.is_invalid() { Proof { part, finding } } else { proof })

@@ -1,6 +1,7 @@
 //! The operations outside a window that explain its results.
 
 use std::collections::BTreeSet;
+use std::slice;
 
 use rustc_hash::FxHashMap;
 
@@ -124,7 +125,17 @@ impl<'h> Past<'h> {
             _ => operation.written().is_none().then_some(&operation.output),
         };
         let read = value.map(|value| (operation.key.as_ref(), None, value));
-        let versions = read.into_iter().chain(steps(operation, &operation.output, READ));
+        let in_steps =
+            steps(operation, &operation.output, READ).flat_map(|(key, register, value)| {
+                // Each element of a list has a writer of its own.
+                let values = if let Value::List(elements) = value {
+                    &elements[..]
+                } else {
+                    slice::from_ref(value)
+                };
+                values.iter().map(move |value| (key, register, value))
+            });
+        let versions = read.into_iter().chain(in_steps);
         versions.filter_map(|it| self.writers.get(&it)).flat_map(move |all| nearest(all, position))
     }
 
@@ -158,9 +169,9 @@ fn is_update(operation: &Operation) -> bool {
 }
 
 /// The names of a step of a transaction.
-type StepKind = [&'static str; 2];
-const READ: StepKind = ["r", "read"];
-const WRITE: StepKind = ["w", "write"];
+type StepKind = &'static [&'static str];
+const READ: StepKind = &["r", "read"];
+const WRITE: StepKind = &["w", "write", "append"];
 
 /// The versions in the steps of one kind. `value` is the input or the output of the operation.
 fn steps<'h>(
