@@ -21,7 +21,7 @@ pub struct Recording {
 }
 
 impl Disk {
-    /// Makes everything durable, and records all further changes in memory.
+    /// Makes everything durable, and records all further changes in memory. Meanwhile a few syncs are slow.
     ///
     /// # Errors
     /// If the disk has a [base](super::Base), or a backing file cannot be read.

@@ -399,6 +399,7 @@ impl Filesystem for Mounted {
         reply: ReplyEmpty,
     ) {
         let call = if only_data { SyncCall::Fdatasync } else { SyncCall::Fsync };
+        thread::sleep(self.shared.store.sync_delay());
         self.wait_for_disk(move |shared| {
             let (paths, sync) =
                 (shared.path(inode, None), move |it: &Shared| it.sync_file(inode, call));

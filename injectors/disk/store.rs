@@ -8,6 +8,7 @@ use std::ops::Range;
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use nix::errno::Errno;
 use nix::fcntl::FallocateFlags;
@@ -99,6 +100,11 @@ impl Store {
             record.end(now());
         }
         Ok(())
+    }
+
+    /// See [`Record::sync_delay`].
+    pub fn sync_delay(&self) -> Duration {
+        self.unsynced().record.as_mut().map_or(Duration::ZERO, |it| it.sync_delay(now()))
     }
 
     /// Call before a change that the record cannot describe.

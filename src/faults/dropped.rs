@@ -186,7 +186,7 @@ impl Dropped {
                 }
             };
             let zeros =
-                if file.ends_in_zeros { ", which on ext4 leaves zeros at its end" } else { "" };
+                if file.ends_in_zeros { ", which on ext4 leaves zeros in their place" } else { "" };
             (is_named(path), loss, line + &only_on(file.only_on) + zeros)
         });
         let changes = self.undone.iter().map(|it| {

@@ -60,6 +60,22 @@ fn a_live_power_cut_keeps_the_files_of_the_restart() {
 }
 
 #[test]
+fn a_file_that_is_never_synced_is_named_whatever_the_outcome() {
+    let scene = Scene::new();
+    let start = "while :; do echo n1 >> vote; sleep 0.1; done & {inherited}";
+    let target = scene.file("t.yaml", &format!("extends: {WALKV}\nstart: '{start}'"));
+    let phases = "[healthy: 1s, { power-cut: all, for: 200ms }, healthy: 1s]";
+    for (limit, exit) in [("downtime<1m", 0), ("downtime<1ms", 1)] {
+        let workload = format!("type: register\nrate: 40/s\nphases: {phases}\nexpect: [{limit}]");
+        let workload = scene.file("w.yaml", &workload);
+        let run = support::run(&scene.results(), &workload, &target, &[]);
+        assert_eq!(run.exit, exit, "{}", run.story());
+        let summary = run.json("summary.json").to_string();
+        assert!(summary.contains("opened vote after a power cut"), "{summary}");
+    }
+}
+
+#[test]
 fn a_correct_cluster_recovers_from_the_states_of_its_crash_points() {
     let scene = Scene::new();
     let run = search(&scene, "reference", "3s", &["--set", "mode=majority"]);

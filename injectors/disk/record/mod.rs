@@ -22,6 +22,10 @@ use super::model::{BLOCK, Change, Entries, Inode};
 pub const RECORD_LIMIT: u64 = 256 << 20;
 /// What a step takes apart from its data.
 const STEP_BYTES: u64 = 256;
+/// A sync in memory ends before a client can see an acknowledgement that did not wait for it. So one sync in each
+/// interval is slow, which costs at most a twentieth of the time.
+const SLOW_SYNC: Duration = Duration::from_millis(10);
+const SLOW_SYNC_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Debug)]
 pub struct Record {
@@ -31,6 +35,7 @@ pub struct Record {
     bytes: u64,
     /// The time of the first step that it lacks.
     pub ended: Option<Duration>,
+    next_slow_sync: Duration,
 }
 
 /// The end of a program at an instant of a record.
@@ -56,7 +61,13 @@ pub enum Step {
 impl Record {
     /// `start` must be durable.
     pub fn new(start: Image) -> Record {
-        Record { bytes: start.bytes(), start, steps: Vec::new(), ended: None }
+        Record {
+            bytes: start.bytes(),
+            start,
+            steps: Vec::new(),
+            ended: None,
+            next_slow_sync: Duration::ZERO,
+        }
     }
 
     pub fn add(&mut self, time: Duration, step: Step) {
@@ -67,6 +78,15 @@ impl Record {
         if self.ended.is_none() {
             self.steps.push((time, step));
         }
+    }
+
+    /// How long a sync that begins at `time` has to wait.
+    pub fn sync_delay(&mut self, time: Duration) -> Duration {
+        if self.ended.is_some() || time < self.next_slow_sync {
+            return Duration::ZERO;
+        }
+        self.next_slow_sync = time + SLOW_SYNC_INTERVAL;
+        SLOW_SYNC
     }
 
     /// Call also at a change that no step describes.

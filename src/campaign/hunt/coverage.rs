@@ -23,6 +23,8 @@ use super::schedules::scheduler::Failures;
 
 /// A fault that begins this soon after a heal hits the recovery.
 const RECOVERY: Duration = Duration::from_secs(1);
+/// The name of their search, among what was skipped or not covered.
+pub(super) const CRASH_STATES: &str = "crash states";
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]

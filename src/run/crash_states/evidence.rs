@@ -39,14 +39,12 @@ impl Calls {
     pub fn power_cut(&self, state: &State, dropped: Option<Dropped>) -> PowerCut {
         let (node, instant) = (state.node, state.crash.time);
         let (earlier, later) = self.split(node, instant);
-        let mut last = Vec::from_iter(earlier.iter().rev());
-        last.dedup_by_key(|it| (it.call, it.has_failed, it.path.clone()));
         let shown = |call| self.shown(node, call, instant);
         PowerCut {
             time: self.time(instant),
             node: self.nodes[node].clone(),
             is_total: state.is_total && self.nodes.len() > 1,
-            calls: last.into_iter().take(SHOWN).rev().map(shown).collect(),
+            calls: last_calls(earlier, instant).into_iter().map(shown).collect(),
             next: later.first().map(shown),
             dropped,
         }
@@ -111,9 +109,43 @@ impl Calls {
     }
 }
 
+/// The last calls of different kinds, and before them the last unsynced one, which later calls may have relied on.
+fn last_calls(calls: &[RecordedCall], instant: Duration) -> Vec<&RecordedCall> {
+    let mut all = Vec::from_iter(calls.iter().rev());
+    all.dedup_by_key(|it| (it.call, it.has_failed, it.pattern.clone()));
+    let unsynced = all.iter().position(|it| !it.is_synced_at(instant));
+    let is_shown = |position: usize| position < SHOWN || Some(position) == unsynced;
+    all.into_iter().enumerate().rev().filter_map(|(at, it)| is_shown(at).then_some(it)).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn many_removals_hide_neither_a_rename_nor_an_unsynced_write() {
+        use Call::{Fsync, Rename, Unlink, Write};
+        let calls = [
+            (Write, "3.seg"),
+            (Fsync, "manifest.tmp"),
+            (Rename, "manifest"),
+            (Fsync, "."),
+            (Unlink, "1.seg"),
+            (Unlink, "2.seg"),
+        ];
+        let calls = calls.map(|(call, path)| RecordedCall {
+            time: Duration::ZERO,
+            call,
+            path: path.into(),
+            pattern: path.replace(char::is_numeric, "*"),
+            from: None,
+            has_failed: false,
+            synced: (call != Write).then_some(Duration::ZERO),
+        });
+        let shown =
+            Vec::from_iter(last_calls(&calls, Duration::ZERO).into_iter().map(|it| &it.path));
+        assert_eq!(shown, ["3.seg", "manifest", ".", "2.seg"]);
+    }
 
     #[test]
     fn a_sync_after_a_restart_is_no_retry() {

@@ -213,7 +213,7 @@ fn with_steps(case: &Case<'_>, fix: String) -> String {
             (format!("Read {log}."), "")
         }
         Some(Fact::CrashState) => {
-            ("The run's data/ has the files as they were at the restart.".into(), "")
+            ("The run's data/<node>/ has the files of that state.".into(), "")
         }
         Some(Fact::TwoPrimaries { .. }) => {
             return "Stop the old primary, and rejoin it as a replica. To prevent this, make the failover manager \

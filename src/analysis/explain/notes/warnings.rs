@@ -39,6 +39,7 @@ pub(crate) fn all(data: &RunData) -> Vec<Note> {
         repeated_exceptions(data).map(|it| Errors.about("exceptions", it)),
         single_process(data).map(|it| Untested.about("processes", it)),
         unjudged_output(data).map(|it| Untested.about("output", it)),
+        never_synced(data).map(|it| Untested.about("syncs", it)),
     ];
     if data.outcome.status == Status::Pass {
         let used_up =
@@ -51,7 +52,6 @@ pub(crate) fn all(data: &RunData) -> Vec<Note> {
             used_up.map(|it| Untested.about("writes", it)),
             untested_failover(data).map(|it| Untested.about("failover", it)),
             silent_triggers(data).map(|it| Untested.about("triggers", it)),
-            never_synced(data).map(|it| Untested.about("syncs", it)),
             unmoved_clients(data).map(|it| Untested.about("routing", it)),
         ]);
     }
@@ -159,7 +159,8 @@ fn silent_triggers(data: &RunData) -> Option<String> {
     (data.silent_triggers > 0).then(|| format!("an optional trigger never fired for {faults}."))
 }
 
-/// Such a bug can take a particular instant, or an election, to show.
+/// Such a bug can take a particular instant, or an election, to show. In a failed run, the story may name a larger loss
+/// than that of the file that matters, such as a vote.
 fn never_synced(data: &RunData) -> Option<String> {
     const NAMED: usize = 3;
     let files = |call: Call| {
@@ -174,8 +175,9 @@ fn never_synced(data: &RunData) -> Option<String> {
     let renames =
         files(Call::Rename).map(|it| format!("never synced the directory after a rename to {it}"));
     let clauses = Vec::from_iter(writes.into_iter().chain(renames));
-    (!clauses.is_empty())
-        .then(|| format!("the store {}. That did no harm in this run.", clauses.join(", and ")))
+    let harm =
+        if data.outcome.status == Status::Pass { " That did no harm in this run." } else { "" };
+    (!clauses.is_empty()).then(|| format!("the store {}.{harm}", clauses.join(", and ")))
 }
 
 /// A CAP verdict has its own clause about a missing failover.

@@ -9,7 +9,7 @@ use splitbrain_spec::{Note, NoteKind};
 use splitbrain_support::screen::wrap_beside;
 use splitbrain_support::{bytes, text};
 
-use super::Coverage;
+use super::{CRASH_STATES, Coverage};
 use crate::hunt::reach::missed;
 
 /// The width of the labels.
@@ -34,6 +34,11 @@ impl Coverage {
         let may_crash = ["kill", "power-cut"].iter().any(|it| self.faults.contains_key(*it));
         if may_have_points && may_crash && self.crashed_at.is_empty() {
             names.push("crash points".into());
+        }
+        let may_search =
+            self.faults.contains_key("power-cut") && !self.skipped.contains_key(CRASH_STATES);
+        if may_search && self.crash_states.0 == 0 {
+            names.push(CRASH_STATES.into());
         }
         names
     }
@@ -269,6 +274,17 @@ mod tests {
             };
             assert_eq!(coverage.qualify("").contains("crash points"), is_named, "{fault} {count}");
         }
+    }
+
+    #[test]
+    fn crash_states_are_untried_until_one_is_tested() {
+        let mut coverage =
+            Coverage { faults: [("power-cut".into(), 1)].into(), ..Coverage::default() };
+        assert_eq!(coverage.not_covered(), [CRASH_STATES]);
+        let skipped = [(CRASH_STATES.into(), "a reason".into())].into();
+        assert!(Coverage { skipped, ..coverage.clone() }.not_covered().is_empty());
+        coverage.add_states((1, 5));
+        assert!(coverage.not_covered().is_empty());
     }
 
     #[test]

@@ -23,7 +23,7 @@ use super::novelty::Novelty;
 use super::padding::Padding;
 use super::scheduler::{Scheduler, Ticket};
 use super::{catalog, stress};
-use crate::hunt::coverage::Coverage;
+use crate::hunt::coverage::{CRASH_STATES, Coverage};
 use crate::hunt::findings::shrink::Case;
 use crate::hunt::measurements::Measurements;
 use crate::hunt::observation::{Observation, is_about_compaction};
@@ -136,7 +136,7 @@ impl<'a> Explorer<'a> {
         let mut menu = self.menu();
         // Without power cuts, their own reason is enough.
         let obstacle = crash_states::obstacle(self.space, &menu).filter(|_| menu.has("power-cut"));
-        menu.skipped.extend(obstacle.map(|why| ("crash states".into(), why)));
+        menu.skipped.extend(obstacle.map(|why| (CRASH_STATES.into(), why)));
         let stress = self.space.stress.keys().cloned().collect();
         let mut coverage = Coverage::new(menu.names(self.space).into_iter(), stress, menu.skipped);
         self.scheduler.goals().for_each(|goal| coverage.add_goal(goal, false, false));

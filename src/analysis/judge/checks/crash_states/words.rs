@@ -93,7 +93,7 @@ pub fn dropped(cut: &PowerCut, quoted: Option<&Quoted>) -> Option<String> {
     Some(lines[..lines.len().min(LOSSES)].join("; "))
 }
 
-/// `n1 renamed snap.tmp to snap, and had not synced it`.
+/// `n1 wrote to snap.tmp, and had not synced it`.
 pub fn clause(call: &DiskCall) -> String {
     let (node, path) = (&call.node, path(call));
     let action = match call.call {
@@ -105,7 +105,11 @@ pub fn clause(call: &DiskCall) -> String {
         Call::Unlink => format!("removed {path}"),
         Call::Truncate => format!("changed the length of {path}"),
     };
-    let unsynced = if call.is_synced { "" } else { ", and had not synced it" };
+    let unsynced = match call.call {
+        _ if call.is_synced => "",
+        Call::Rename => ", and had not synced that file's data",
+        _ => ", and had not synced it",
+    };
     format!("{node} {action}{unsynced}")
 }
 
