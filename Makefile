@@ -189,13 +189,10 @@ matrix:
 	$(BINARY) targets install $(TARGETS)
 	$(BINARY) matrix --times 3
 
-# Measures the partition table of docs/results.md again, with one run for each row. Their schedules alone take 72
-# minutes. It needs an idle host, and can be resumed. A target that is not installed keeps its rows.
-PUBLISHED ?= etcd rqlite etcd-3.6 consul redis redis-sentinel redis-replication valkey memcached nats dgraph olric zookeeper \
-	postgres patroni cassandra hbase couchdb apache-couchdb dns mariadb galera mysql-group mongodb rabbitmq kafka
+# Measures the tables of docs/results.md again. It takes about 75 minutes of an idle host, and can be resumed.
 measure-results:
 	$(MAKE) build
-	$(BINARY) matrix $(PUBLISHED) --only partitions --at-once 1 --results "results/published-$$(scripts/version)" --readme docs/results.md
+	scripts/measure-results $(BINARY) "results/published-$$(scripts/version)"
 
 bench:
 	cargo bench --workspace --locked

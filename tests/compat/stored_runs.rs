@@ -221,8 +221,8 @@ fn several_workloads_config_roles_and_a_cache_keep_the_conclusions_of_their_rele
 }
 
 #[test]
-fn runs_of_0_4_and_0_5_keep_the_conclusions_of_their_release() {
-    for name in ["a0d6d91-run", "926c9e7-run"] {
+fn runs_since_0_4_keep_the_conclusions_of_their_release() {
+    for name in ["a0d6d91-run", "926c9e7-run", "0.6.0-run"] {
         assert_conclusions(name, 0, &["."]);
     }
 }

@@ -24,8 +24,6 @@ fn generate(source: &str) -> String {
         ["fields", schema] => fields::tables(&serde_json::from_str(&read(schema)).unwrap()),
         ["cookbook"] => cookbook::questions(),
         ["summary", run, outcome, ref flags @ ..] => samples::summary(run, outcome, flags),
-        ["report", run, ref paragraphs @ ..] => samples::report(run, paragraphs),
-        ["compare", before, after] => samples::compare(before, after),
         _ => panic!("unknown source of a generated section: {source}"),
     }
 }

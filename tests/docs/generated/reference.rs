@@ -86,30 +86,22 @@ pub fn support() -> String {
         let Some(first) = types.iter().position(Option::is_some) else { continue };
         let faults =
             FAULTS.map(|(_, it)| accepts(TYPES[first], &format!("{it}, for: 5s")).and(Some("yes")));
-        let link = format!("[{name}](#{})", name.replace('.', ""));
         let marks = types.iter().chain(&faults).map(|it| it.unwrap_or("-"));
-        text += &row(&Vec::from_iter([link.as_str()].into_iter().chain(marks)));
+        text += &row(&Vec::from_iter([name].into_iter().chain(marks)));
     }
     text
 }
 
+/// One row for each target, with the default of each setting.
 pub fn settings() -> String {
     let program = Program::new();
-    let mut text = String::new();
+    let mut text = header(&["target", "system", "settings with their defaults"]);
     for target in targets(&program) {
         let name = string(&target["name"]);
-        text += &format!("\n### {name}\n\n`{name}`: {}.\n", string(&target["about"]));
-        let settings = program.list(&["targets", name]);
-        if !settings.is_empty() {
-            text += &format!("\n{}", header(&["setting", "values", "meaning"]));
-        }
-        for setting in settings {
-            let all = |key: &str| setting[key].as_array().into_iter().flatten().map(string);
-            let values = all("values").map(|it| format!("`{it}`"));
-            let values = Vec::from_iter(values.chain(all("ranges").map(|it| format!("or {it}"))));
-            let name = format!("`{}`", string(&setting["name"]));
-            text += &row(&[name.as_str(), &values.join(", "), string(&setting["about"])]);
-        }
+        let with_default =
+            |it: &Value| format!("`{}={}`", string(&it["name"]), string(&it["values"][0]));
+        let settings = Vec::from_iter(program.list(&["targets", name]).iter().map(with_default));
+        text += &row(&[&format!("`{name}`"), string(&target["about"]), &settings.join(", ")]);
     }
     text
 }

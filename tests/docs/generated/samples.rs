@@ -60,19 +60,3 @@ fn directory(summary: &str) -> String {
         _ => "DIRECTORY".into(),
     }
 }
-
-/// The paragraphs of a run's summary that begin with these words. Flags go to `report`.
-pub fn report(run: &str, words: &[&str]) -> String {
-    let (flags, beginnings): (Vec<&str>, Vec<&str>) =
-        words.iter().partition(|it| it.starts_with("--"));
-    let summary = output("report", &[run], &flags);
-    let paragraph = |beginning: &&str| {
-        let found = summary.split("\n\n").find(|it| it.trim_start().starts_with(*beginning));
-        found.unwrap_or_else(|| panic!("{run} has no paragraph `{beginning}`:\n{summary}"))
-    };
-    fenced("text", &Vec::from_iter(beginnings.iter().map(paragraph)).join("\n\n"))
-}
-
-pub fn compare(before: &str, after: &str) -> String {
-    fenced("text", &output("compare", &[before, after], &[]))
-}

@@ -7,9 +7,10 @@ use splitbrain_checkers::history::{Name, Operation, Outcome};
 use splitbrain_checkers::ladder;
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::transactions::Level;
-use splitbrain_faults::{FaultRecord, wipe};
+use splitbrain_faults::{FaultRecord, POWER_CUT, wipe};
 use splitbrain_spec::config::remedy::{Effect, Location, Remedy, Symptom};
 use splitbrain_spec::workload::expect::Quantity;
+use splitbrain_store::crash_states::FailedState;
 
 use crate::explain::story::Pattern;
 use crate::explain::story::facts::Fact;
@@ -23,6 +24,7 @@ use crate::run_data::RunData;
 pub(super) fn shown(run: &RunData, remedy: &Remedy) -> Option<Vec<Name>> {
     let fails_on_loss = fails_on_data(run) || run.violates(&[Quantity::Lost, Quantity::LossWindow]);
     let is_shown = match remedy.symptom? {
+        Symptom::LostWrites if loses_unsynced_write_in_search(run, remedy) => true,
         Symptom::LostWrites if !remedy.faults.is_empty() => {
             return crashed_nodes(run, remedy).filter(|_| fails_on_loss);
         }
@@ -45,6 +47,17 @@ fn fails_on_data(run: &RunData) -> bool {
     let failures = run.outcome.reasons.iter().filter(|it| it.status == Status::Fail);
     let mut roles = failures.filter_map(|it| it.role());
     roles.any(|it| matches!(it, Role::Model(_) | Role::Durability | Role::Convergence))
+}
+
+/// A crash state stands for a power cut that the run did not inject.
+fn loses_unsynced_write_in_search(run: &RunData, remedy: &Remedy) -> bool {
+    let mut states = run.violations().filter_map(|it| it.crash_state.as_deref());
+    let fits = |state: &FailedState| {
+        let is_unsynced = state.write.as_ref().is_some_and(|it| it.unsynced.is_some());
+        let hits_data = state.cut.is_total || remedy.at != Some(Location::AllNodes);
+        is_unsynced && hits_data && state.failed_call.is_none()
+    };
+    remedy.faults.iter().any(|it| it == POWER_CUT.name) && states.any(fits)
 }
 
 /// The lost writes that every replica had returned. No failover discards those.

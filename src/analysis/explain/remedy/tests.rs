@@ -60,6 +60,19 @@ fn a_loss_fits_only_after_the_entrys_fault_on_the_leader() {
 }
 
 #[test]
+fn a_crash_state_that_loses_an_unsynced_write_fits_an_entry_for_power_cuts() {
+    let fits = |fault: &str, is_synced| {
+        let mut run =
+            crashed("pause", &["n1"], json!({ "symptom": "lost-writes", "faults": [fault] }));
+        let violation = run.findings.iter_mut().find(|it| it.validity.is_invalid()).unwrap();
+        violation.crash_state = Some(checks::crash_states::tests::lost_write(is_synced).into());
+        find(&run).is_some()
+    };
+    assert!(fits("power-cut", false));
+    assert!(!fits("power-cut", true) && !fits("kill", false));
+}
+
+#[test]
 fn an_undone_remove_fits_only_if_it_preceded_the_crash() {
     let mut run = crashed("kill", &["n1"], after_kills());
     run.durability.undone_removes = std::mem::take(&mut run.durability.lost_writes);

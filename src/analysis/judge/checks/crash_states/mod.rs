@@ -1,7 +1,7 @@
 //! `crash-states`: the servers recover from every tested state that a power cut could have left.
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 pub(crate) mod words;
 
 use splitbrain_checkers::finding::{Validity, Witness};

@@ -34,6 +34,18 @@ fn failed(symptom: Symptom) -> FailedState {
     }
 }
 
+/// All nodes lose power, and with it a write whose call was synced or not.
+pub(crate) fn lost_write(is_synced: bool) -> FailedState {
+    let stored = Some(call(Call::Write, "wal", is_synced));
+    let (synced, unsynced) = if is_synced { (stored, None) } else { (None, stored) };
+    let write = Some(LostWrite { operation: 0, acknowledged: Time(1), synced, unsynced });
+    let (node, key) = ("n1".into(), "k".into());
+    FailedState {
+        write,
+        ..failed(Symptom::WrongValue { node, key, found: Value::Nil, expected: Value::Int(1) })
+    }
+}
+
 #[test]
 fn a_search_without_a_tested_state_or_without_tracing_is_unknown() {
     let tested = CrashSearch { states: 9, tested_states: 1, ..CrashSearch::default() };
