@@ -71,12 +71,18 @@ impl Mounted {
         Ok(listing)
     }
 
-    /// Responds after the delay of a slow disk, without blocking other requests.
-    fn wait_for_disk(&self, answer: impl FnOnce(&Arc<Shared>) + Send + 'static) {
-        let Some(delay) = self.shared.troubles.delay() else { return answer(&self.shared) };
+    /// Responds after `latency` and the delay of a slow disk, without blocking other requests.
+    fn wait_for_disk(&self, latency: Duration, answer: impl FnOnce(&Arc<Shared>) + Send + 'static) {
+        let delay = self.shared.troubles.delay();
+        if latency.is_zero() && delay.is_none() {
+            return answer(&self.shared);
+        }
         let shared = Arc::clone(&self.shared);
         thread::spawn(move || {
-            delay.wait();
+            thread::sleep(latency);
+            if let Some(delay) = delay {
+                delay.wait();
+            }
             answer(&shared);
         });
     }
@@ -346,7 +352,7 @@ impl Filesystem for Mounted {
         if self.shared.source(inode).is_some() {
             return answer!(self.shared, reply, read(&self.shared), bytes => reply.data(&bytes));
         }
-        self.wait_for_disk(move |shared| {
+        self.wait_for_disk(Duration::ZERO, move |shared| {
             let bytes = shared.troubles.check(Call::Read).and_then(|()| read(shared));
             answer!(shared, reply, bytes, bytes => reply.data(&bytes));
         });
@@ -399,8 +405,7 @@ impl Filesystem for Mounted {
         reply: ReplyEmpty,
     ) {
         let call = if only_data { SyncCall::Fdatasync } else { SyncCall::Fsync };
-        thread::sleep(self.shared.store.sync_delay());
-        self.wait_for_disk(move |shared| {
+        self.wait_for_disk(self.shared.store.sync_delay(), move |shared| {
             let (paths, sync) =
                 (shared.path(inode, None), move |it: &Shared| it.sync_file(inode, call));
             change!(shared, reply, (FileCall::Fsync, paths), sync, () => reply.ok());
@@ -408,7 +413,7 @@ impl Filesystem for Mounted {
     }
 
     fn fsyncdir(&self, _: &Request, folder: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
-        self.wait_for_disk(move |shared| {
+        self.wait_for_disk(self.shared.store.sync_delay(), move |shared| {
             let (paths, sync) =
                 (shared.path(folder, None), move |it: &Shared| it.sync_directory(folder));
             change!(shared, reply, (FileCall::Fsync, paths), sync, () => reply.ok());

@@ -78,8 +78,7 @@ fn a_file_that_is_never_synced_is_named_whatever_the_outcome() {
 #[test]
 fn a_correct_cluster_recovers_from_the_states_of_its_crash_points() {
     let scene = Scene::new();
-    // On a busy host, three recorded disks fall behind at the usual rate.
-    let run = search(&scene, "reference", "3s", &["--set", "mode=majority", "--rate", "60"]);
+    let run = search(&scene, "reference", "3s", &["--set", "mode=majority"]);
     assert_eq!((run.exit, &*run.finding("crash-states")), (0, "valid"), "{}", run.story());
     assert!(run.json("crash-states.json")["tested_states"].as_u64() > Some(0));
     scene.assert_nothing_is_left();

@@ -6,6 +6,7 @@
 mod calls;
 mod image;
 mod replay;
+mod slow_syncs;
 #[cfg(test)]
 mod tests;
 
@@ -14,6 +15,7 @@ use std::time::Duration;
 pub use calls::RecordedCall;
 pub use image::{Attributes, Image, Name, Relink};
 use serde::{Deserialize, Serialize};
+use slow_syncs::SlowSyncs;
 
 use super::loss::Survival;
 use super::model::{BLOCK, Change, Entries, Inode};
@@ -22,10 +24,6 @@ use super::model::{BLOCK, Change, Entries, Inode};
 pub const RECORD_LIMIT: u64 = 256 << 20;
 /// What a step takes apart from its data.
 const STEP_BYTES: u64 = 256;
-/// A sync in memory ends before a client can see an acknowledgement that did not wait for it. So one sync in each
-/// interval is slow, which costs at most a twentieth of the time.
-const SLOW_SYNC: Duration = Duration::from_millis(10);
-const SLOW_SYNC_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Debug)]
 pub struct Record {
@@ -35,7 +33,7 @@ pub struct Record {
     bytes: u64,
     /// The time of the first step that it lacks.
     pub ended: Option<Duration>,
-    next_slow_sync: Duration,
+    slow_syncs: SlowSyncs,
 }
 
 /// The end of a program at an instant of a record.
@@ -66,7 +64,7 @@ impl Record {
             start,
             steps: Vec::new(),
             ended: None,
-            next_slow_sync: Duration::ZERO,
+            slow_syncs: SlowSyncs::default(),
         }
     }
 
@@ -82,11 +80,7 @@ impl Record {
 
     /// How long a sync that begins at `time` has to wait.
     pub fn sync_delay(&mut self, time: Duration) -> Duration {
-        if self.ended.is_some() || time < self.next_slow_sync {
-            return Duration::ZERO;
-        }
-        self.next_slow_sync = time + SLOW_SYNC_INTERVAL;
-        SLOW_SYNC
+        if self.ended.is_some() { Duration::ZERO } else { self.slow_syncs.delay(time) }
     }
 
     /// Call also at a change that no step describes.

@@ -144,11 +144,10 @@ impl Recording<'_> {
 
     /// Each with its length.
     fn faults_for_calls(&self, node: &str, random: &mut Random) -> Vec<(String, Duration)> {
-        // With slow syncs, an acknowledgement that does not wait for its sync arrives before it.
-        let mut faults = vec![("disk: { node: all, slow: 10ms }".to_string(), REST)];
         let operations =
             self.space.admin_operations().into_iter().filter(|it| *it != TRANSFER_LEADER);
-        faults.extend(operations.map(|it| (format!("admin: {it}, node: {node}"), DOWN)));
+        let mut faults =
+            Vec::from_iter(operations.map(|it| (format!("admin: {it}, node: {node}"), DOWN)));
         if self.space.plan.target.nodes.database().len() > 1 {
             // The node catches up, perhaps from a snapshot.
             faults.push((format!("kill: {node}"), self.scale.absence(random)));
