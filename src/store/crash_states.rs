@@ -78,6 +78,12 @@ pub struct PowerCut {
     pub dropped: Option<Dropped>,
 }
 
+impl PowerCut {
+    pub fn hits(&self, node: &Name) -> bool {
+        self.is_total || *node == self.node
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DiskCall {
     pub node: Name,

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use splitbrain_checkers::bank::BANK;
-use splitbrain_checkers::history::{Name, Operation, Outcome};
+use splitbrain_checkers::history::{Name, Operation, Outcome, Time};
 use splitbrain_checkers::ladder;
 use splitbrain_checkers::partition::Partition;
 use splitbrain_checkers::transactions::Level;
@@ -24,9 +24,9 @@ use crate::run_data::RunData;
 pub(super) fn shown(run: &RunData, remedy: &Remedy) -> Option<Vec<Name>> {
     let fails_on_loss = fails_on_data(run) || run.violates(&[Quantity::Lost, Quantity::LossWindow]);
     let is_shown = match remedy.symptom? {
-        Symptom::LostWrites if loses_unsynced_write_in_search(run, remedy) => true,
         Symptom::LostWrites if !remedy.faults.is_empty() => {
-            return crashed_nodes(run, remedy).filter(|_| fails_on_loss);
+            let in_faults = crashed_nodes(run, remedy).filter(|_| fails_on_loss);
+            return in_faults.or_else(|| nodes_of_crash_state(run, remedy));
         }
         Symptom::LostWrites => {
             // A setting that only bounds the loss limits an isolated leader, and does nothing for a crashed one.
@@ -49,17 +49,6 @@ fn fails_on_data(run: &RunData) -> bool {
     roles.any(|it| matches!(it, Role::Model(_) | Role::Durability | Role::Convergence))
 }
 
-/// A crash state stands for a power cut that the run did not inject.
-fn loses_unsynced_write_in_search(run: &RunData, remedy: &Remedy) -> bool {
-    let mut states = run.violations().filter_map(|it| it.crash_state.as_deref());
-    let fits = |state: &FailedState| {
-        let is_unsynced = state.write.as_ref().is_some_and(|it| it.unsynced.is_some());
-        let hits_data = state.cut.is_total || remedy.at != Some(Location::AllNodes);
-        is_unsynced && hits_data && state.failed_call.is_none()
-    };
-    remedy.faults.iter().any(|it| it == POWER_CUT.name) && states.any(fits)
-}
-
 /// The lost writes that every replica had returned. No failover discards those.
 fn replicated_losses(run: &RunData) -> impl Iterator<Item = u64> {
     let losses = run.replicas.iter().flat_map(|it| &it.losses);
@@ -76,12 +65,10 @@ fn lost_writes(run: &RunData) -> impl Iterator<Item = &Operation> {
 /// The nodes of the entry's faults, if these explain every loss that has no other explanation.
 fn crashed_nodes(run: &RunData, remedy: &Remedy) -> Option<Vec<Name>> {
     let can_lose = |fault: &&FaultRecord| {
-        let hits_data = match remedy.at {
-            Some(Location::AllNodes) => hits_all_nodes(run, fault),
-            _ => hits_a_leader(run, fault),
-        };
+        let nodes = Vec::from_iter(fault.nodes.iter().filter(|it| fault.silences(it)).cloned());
         // No setting keeps the data of a wiped node.
-        remedy.faults.contains(&fault.fault) && hits_data && !wipe::is_requested(&fault.options)
+        fits_crash(run, remedy, &fault.fault, fault.commanded, &nodes)
+            && !wipe::is_requested(&fault.options)
     };
     let faults = Vec::from_iter(run.cluster.faults.iter().filter(can_lose));
     let (replicated, was_replaced) =
@@ -107,6 +94,28 @@ fn crashed_nodes(run: &RunData, remedy: &Remedy) -> Option<Vec<Name>> {
     is_shown.then(|| faults.iter().flat_map(|it| it.nodes.clone()).collect())
 }
 
+/// The nodes without power in a crash state that lost an unsynced write, if the entry is about such a power cut.
+fn nodes_of_crash_state(run: &RunData, remedy: &Remedy) -> Option<Vec<Name>> {
+    let FailedState { cut, write, failed_call, .. } =
+        run.violations().find_map(|it| it.crash_state.as_deref())?;
+    let is_unsynced = write.as_ref()?.unsynced.is_some() && failed_call.is_none();
+    let mut nodes = run.plan.target.nodes.database_names();
+    nodes.retain(|it| cut.hits(it));
+    (is_unsynced && fits_crash(run, remedy, POWER_CUT.name, cut.time, &nodes)).then_some(nodes)
+}
+
+/// Whether a fault that takes down these nodes at that time can cause the entry's loss.
+fn fits_crash(run: &RunData, remedy: &Remedy, fault: &str, time: Time, nodes: &[Name]) -> bool {
+    let leader = run.cluster.leader_at(time).filter(|_| !is_sharded(run));
+    let hits_data = match (remedy.at, leader) {
+        (Some(Location::AllNodes), _) => all_nodes(run, |it| nodes.contains(it)),
+        (_, Some(leader)) => nodes.contains(leader),
+        // Any node may lead a shard, or stand for a store without a leader.
+        (_, None) => !nodes.is_empty(),
+    };
+    hits_data && remedy.faults.iter().any(|it| it == fault)
+}
+
 /// Whether the crashed leader ended up different from its replicas, which have kept the writes that it lost.
 pub(super) fn leaves_leader_behind(run: &RunData, fault: &FaultRecord) -> bool {
     let leader = run.cluster.leader_at(fault.commanded).filter(|it| fault.silences(it));
@@ -118,15 +127,11 @@ pub(super) fn leaves_leader_behind(run: &RunData, fault: &FaultRecord) -> bool {
 }
 
 fn hits_all_nodes(run: &RunData, fault: &FaultRecord) -> bool {
-    run.plan.target.topology().database().iter().all(|node| fault.silences(node))
+    all_nodes(run, |node| fault.silences(node))
 }
 
-/// Any node may lead a shard, or stand for a store without a leader.
-fn hits_a_leader(run: &RunData, fault: &FaultRecord) -> bool {
-    match run.cluster.leader_at(fault.commanded).filter(|_| !is_sharded(run)) {
-        Some(leader) => fault.silences(leader),
-        None => fault.nodes.iter().any(|node| fault.silences(node)),
-    }
+fn all_nodes(run: &RunData, is_down: impl Fn(&Name) -> bool) -> bool {
+    run.plan.target.topology().database().iter().all(is_down)
 }
 
 fn is_sharded(run: &RunData) -> bool {

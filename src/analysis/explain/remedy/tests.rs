@@ -60,16 +60,23 @@ fn a_loss_fits_only_after_the_entrys_fault_on_the_leader() {
 }
 
 #[test]
-fn a_crash_state_that_loses_an_unsynced_write_fits_an_entry_for_power_cuts() {
-    let fits = |fault: &str, is_synced| {
-        let mut run =
-            crashed("pause", &["n1"], json!({ "symptom": "lost-writes", "faults": [fault] }));
+fn a_crash_state_that_loses_an_unsynced_write_fits_as_its_power_cut_would() {
+    let fits = |entry: &Value, node: &str, is_synced| {
+        let mut state = checks::crash_states::tests::lost_write(is_synced);
+        match node {
+            "all" => state.cut.is_total = true,
+            _ => (state.cut.is_total, state.cut.node) = (false, node.into()),
+        }
+        let mut run = crashed("pause", &["n1"], entry.clone());
         let violation = run.findings.iter_mut().find(|it| it.validity.is_invalid()).unwrap();
-        violation.crash_state = Some(checks::crash_states::tests::lost_write(is_synced).into());
+        violation.crash_state = Some(state.into());
         find(&run).is_some()
     };
-    assert!(fits("power-cut", false));
-    assert!(!fits("power-cut", true) && !fits("kill", false));
+    let mut entry = json!({ "symptom": "lost-writes", "faults": ["power-cut"] });
+    assert_eq!(["all", "n1", "n2"].map(|it| fits(&entry, it, false)), [true, true, false]);
+    assert!(!fits(&entry, "all", true) && !fits(&after_kills(), "all", false));
+    entry["at"] = "all-nodes".into();
+    assert_eq!(["all", "n1"].map(|it| fits(&entry, it, false)), [true, false]);
 }
 
 #[test]

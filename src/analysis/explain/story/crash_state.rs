@@ -43,7 +43,7 @@ fn events(record: &Record<'_>, result: &CheckResult, state: &FailedState) -> Vec
         text.extend(next);
         text.extend(words::dropped(cut, quoted).map(|it| format!(": {it}")));
         let mut nodes = record.run.plan.target.nodes.all_names();
-        nodes.retain(|it| cut.is_total || *it == cut.node);
+        nodes.retain(|it| cut.hits(it));
         event(cut.time, EventKind::Fault, text, nodes)
     };
     let failed_call = state.failed_call.iter().filter(|it| !state.cut.calls.contains(it));
