@@ -14,6 +14,7 @@ use splitbrain_plan::search_space::DEFAULT;
 use splitbrain_spec::command::{UserCommand, with_command};
 use splitbrain_spec::hunt::mode_flags;
 use splitbrain_spec::{Assumed, Diverges, Overrides, RunRequest, TargetRef, Tolerance};
+use splitbrain_store::{RunFolder, finished_runs};
 use splitbrain_support::duration;
 use splitbrain_support::text::{aside, count};
 
@@ -190,6 +191,23 @@ impl Shown {
                 .as_ref()
                 .and_then(|it| Some(it.run.strip_prefix(it.run.ancestors().nth(2)?).ok()?.into())),
         }
+    }
+
+    /// The last run in the hunt's directory that failed with its evidence, and the [`Failure::workload`].
+    pub fn find_run(&self, directory: &Path) -> Option<(RunFolder, Option<String>)> {
+        let mut runs = finished_runs(directory).ok()?;
+        runs.retain(|run| self.run.as_ref().is_none_or(|its| run.ends_with(its)));
+        let failures = if self.run.is_some() { Failure::by_symptom } else { Failure::of_run };
+        runs.sort_by(|a, b| b.file_name().cmp(&a.file_name()));
+        runs.iter().find_map(|run| {
+            let folder = RunFolder::open(run).ok()?;
+            // Classifying a run's violations takes several times as long as judging it.
+            if self.run.is_some() && !folder.spec().ok()?.has_members() {
+                return Some((folder, None));
+            }
+            let mut failures = failures(&folder).ok()?.into_iter();
+            Some((folder, failures.find(|it| it.has_evidence(&self.witness))?.workload))
+        })
     }
 }
 

@@ -20,11 +20,10 @@ use splitbrain_report::page::frame::ResultFrame;
 use splitbrain_report::result::{Case, TestResult};
 use splitbrain_report::terminal::frame::{Content, Frame, field, verbatim};
 use splitbrain_report::{page, terminal};
-use splitbrain_store::{REPORT, RunFolder, finished_runs};
+use splitbrain_store::REPORT;
 use splitbrain_support::text::{self, direction};
 
 use super::coverage::Coverage;
-use super::findings::failure::Failure;
 use super::record::{Asked, Part, Record, Shown, found};
 use super::table;
 
@@ -339,21 +338,9 @@ impl<'a> Finding<'a> {
     }
 }
 
-/// The last run that failed with the finding's evidence.
+/// Judges the run of the finding's smallest case again.
 fn smallest_run(directory: &Path, shown: &Shown) -> Option<(RunData, PathBuf)> {
-    let mut runs = finished_runs(directory).ok()?;
-    runs.retain(|run| shown.run.as_ref().is_none_or(|its| run.ends_with(its)));
-    let failures = if shown.run.is_some() { Failure::by_symptom } else { Failure::of_run };
-    runs.sort_by(|a, b| b.file_name().cmp(&a.file_name()));
-    let (workload, folder) = runs.iter().find_map(|run| {
-        let folder = RunFolder::open(run).ok()?;
-        // Classifying a run's violations takes several times as long as judging it.
-        if shown.run.is_some() && !folder.spec().ok()?.has_members() {
-            return Some((None, folder));
-        }
-        let mut failures = failures(&folder).ok()?.into_iter();
-        Some((failures.find(|failure| failure.has_evidence(&shown.witness))?.workload, folder))
-    })?;
+    let (folder, workload) = shown.find_run(directory)?;
     let plan = folder.spec().ok()?;
     let view = plan.views().into_iter().find(|view| view.member == workload);
     let (data, _) = judge_run(&folder, view.unwrap_or(plan)).ok()?;

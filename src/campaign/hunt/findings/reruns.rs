@@ -144,14 +144,12 @@ impl Reruns<'_, '_> {
         Some(same.is_some())
     }
 
-    /// Only the last run with the finding's evidence needs the nodes' data, because the report shows that one.
+    /// Only the run that the report shows needs the nodes' data.
     fn remove_other_data(&self) {
-        let Failure { evidence, detail, .. } = &self.findings.all[self.position].failure;
-        let runs = self.evidence.iter().filter_map(|(_, it, run)| Some((run.as_deref()?, it)));
-        let showing =
-            runs.clone().filter(|(_, it)| it.has_evidence(evidence) && it.detail == *detail);
-        let shown = showing.map(|(run, _)| run).max();
-        runs.map(|(run, _)| run).filter(|run| Some(*run) != shown).for_each(remove_data);
+        let (shown, _) = &self.findings.shown()[self.position];
+        let Some((kept, _)) = shown.find_run(self.findings.directory.path()) else { return };
+        let runs = self.evidence.iter().filter_map(|(.., run)| run.as_deref());
+        runs.filter(|run| *run != kept.path()).for_each(remove_data);
     }
 
     fn goes_on(&self) -> bool {
