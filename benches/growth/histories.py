@@ -6,11 +6,15 @@ import io
 import json
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
+from itertools import count
 from typing import Any
 
 from objects import Call, Object, Source
 
 CLIENTS = 10
+# One in so many of these updates times out, in the formats that can say so.
+TIMEOUT_INTERVAL = 500
+UPDATES = {"write", "add", "append", "enqueue", "push", "insert", "send", "txn"}
 
 Event = dict[str, Any]
 
@@ -21,6 +25,7 @@ class Row:
     start: int
     end: int
     call: Call
+    has_timed_out: bool = False
 
 
 ORDERS: dict[str, Callable[[Row], int]] = {
@@ -50,14 +55,23 @@ def simulate(calls: Object, total: int) -> list[Row]:
     # The last operation runs alone, so that it is the only final read with any clock.
     start = max(row.end for row in rows) + 2 * TICKS["coarse"]
     rows[-1] = replace(rows[-1], start=start, end=start + TICKS["coarse"])
-    return rows
+    return list(with_timeouts(rows))
+
+
+def with_timeouts(rows: list[Row]) -> Iterator[Row]:
+    """After a timeout, a client continues under a new number, as in Jepsen."""
+    numbers, updates = list(range(CLIENTS)), count(1)
+    for row in rows:
+        has_timed_out = row.call.f in UPDATES and next(updates) % TIMEOUT_INTERVAL == 0
+        yield replace(row, client=numbers[row.client], has_timed_out=has_timed_out)
+        numbers[row.client] += CLIENTS * has_timed_out
 
 
 def with_anomaly(rows: list[Row]) -> list[Row]:
     """Corrupts the latest possible operation, because some models check only the final reads."""
     rows = sorted(rows, key=ORDERS["start"])
     for position in range(len(rows) - 1, len(rows) // 2, -1):
-        wrong = corrupted(rows[position], rows[:position])
+        wrong = None if rows[position].has_timed_out else corrupted(rows[position], rows[:position])
         if wrong and wrong != rows[position].call:
             return [*rows[:position], replace(rows[position], call=wrong), *rows[position + 1 :]]
     raise ValueError("no operation can be corrupted; add a case to `corrupted`")
@@ -94,15 +108,17 @@ def arranged(rows: list[Row], tick: int, order: str) -> list[Row]:
     return [replace(row, start=row.start // tick, end=row.end // tick) for row in ordered]
 
 
-def status(call: Call) -> str:
-    return "ok" if call.is_ok else "fail"
+def completion(row: Row) -> Event:
+    if row.has_timed_out:
+        return {"type": "info", "value": row.call.argument}
+    return {"type": "ok" if row.call.is_ok else "fail", "value": row.call.result}
 
 
 def events(rows: list[Row]) -> Iterator[Event]:
     for row in rows:
         shared = {"process": row.client, "f": row.call.f} | ({"key": row.call.key} if row.call.key else {})
         yield shared | {"type": "invoke", "value": row.call.argument, "time": row.start}
-        yield shared | {"type": status(row.call), "value": row.call.result, "time": row.end}
+        yield shared | completion(row) | {"time": row.end}
 
 
 def logged(rows: list[Row], tick: int) -> list[Event]:

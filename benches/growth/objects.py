@@ -110,7 +110,7 @@ def counter(source: Source, returns_sum: bool = False) -> Iterator[Call]:
 def lock(source: Source) -> Iterator[Call]:
     holder = None
     while True:
-        if holder == source.client:
+        if holder == source.client and source.chance(0.5):
             holder = None
             yield Call("release")
         elif holder is None:

@@ -11,7 +11,7 @@ use serde_json::{Value as Json, json};
 use splitbrain_checkers::checker::{Options, Scope};
 use splitbrain_checkers::finding::Validity;
 use splitbrain_checkers::format::{self, Mapping, Order};
-use splitbrain_checkers::history::History;
+use splitbrain_checkers::history::{History, Outcome, Value};
 use splitbrain_checkers::transactions::Level;
 use splitbrain_checkers::{keys, notation, registry};
 
@@ -111,6 +111,39 @@ fn generate(
     timed.into_iter().map(|(_, call)| call).collect()
 }
 
+/// At one tie, each process completes an update of one key and begins a read of the other, which misses some updates.
+/// If such a history is invalid, different orders of the tie often have different violations.
+fn crossed(object: Object, random: &mut ChaCha8Rng) -> Vec<Call> {
+    const TIE: u64 = 5;
+    let (processes, mut calls) = (random.random_range(2..=4), Vec::new());
+    let mut states = vec![VecDeque::new(); KEYS];
+    for process in 0..processes {
+        let (key, update) = (process % KEYS, Some(process as i64 + 1));
+        let (value, start) = (object.apply(&mut states[key], update), random.random_range(0..TIE));
+        calls.push(Call { process, key, update, value, start, end: Some(TIE) });
+    }
+    for process in 0..processes {
+        let key = (process + 1) % KEYS;
+        let mut seen = states[key].clone();
+        seen.truncate(random.random_range(0..=seen.len()));
+        let (value, end) = (object.apply(&mut seen, None), random.random_range(TIE..2 * TIE));
+        calls.push(Call { process, key, update: None, value, start: TIE, end: Some(end) });
+    }
+    calls
+}
+
+/// A short history of a coarse clock, and whether it may be invalid.
+fn draw(object: Object, random: &mut ChaCha8Rng) -> (Vec<Call>, bool) {
+    if random.random_bool(0.1) {
+        return (crossed(object, random), true);
+    }
+    let size = [(1, 5), (2, 4), (3, 3), (4, 2)][random.random_range(0..4)];
+    let is_broken = random.random_bool(0.6);
+    let mut calls = generate(object, size, is_broken, random);
+    round(&mut calls, [1, 30, 100, 250, 1_000][random.random_range(0..5)]);
+    (calls, is_broken)
+}
+
 fn round(calls: &mut [Call], tick: u64) {
     for call in calls {
         call.start /= tick;
@@ -206,10 +239,7 @@ fn coarse_clocks_give_the_verdict_of_a_search_that_knows_each_process() {
         let objects =
             [Object::Register, Object::Queue, Object::Set, Object::Counter, Object::String];
         let object = objects[seed as usize % objects.len()];
-        let size = [(1, 5), (2, 4), (3, 3), (4, 2)][random.random_range(0..4)];
-        let is_broken = random.random_bool(0.6);
-        let mut calls = generate(object, size, is_broken, random);
-        round(&mut calls, [1, 30, 100, 250, 1_000][random.random_range(0..5)]);
+        let (calls, is_broken) = draw(object, random);
         for layout in [Layout::Rows, Layout::Events, Layout::Completions] {
             let calls = layout.recorded(&calls);
             let expected = is_linearizable(object, &calls, &vec![VecDeque::new(); KEYS]);
@@ -243,7 +273,7 @@ fn coarse_clocks_give_the_verdict_of_a_search_that_knows_each_process() {
         }
     }
     println!("{valid} valid, {invalid} invalid, {by_ties} of those in every order of a tie");
-    assert!(valid > draws && invalid > draws && by_ties > draws / 500);
+    assert!(valid > draws && invalid > draws && by_ties > draws / 100);
 }
 
 #[test]
@@ -285,11 +315,19 @@ fn the_search_for_an_order_is_linear_in_the_length_of_the_history() {
     assert!(short > 2 && long < 3 * short, "{short} and {long} visits of each operation");
 }
 
+#[derive(Clone, Copy)]
+struct Scale {
+    /// The operations of each process. One takes 100 units of time on average.
+    each: usize,
+    tick: u64,
+}
+
 /// A correct history of a coarse clock. `act` gets the calls in their true order, and returns each in the notation.
-fn written_by(each: usize, mut act: impl FnMut(&Call) -> String) -> History {
-    let mut calls = generate(Object::Register, (8, each), false, &mut ChaCha8Rng::seed_from_u64(4));
+fn written_by(scale: Scale, mut act: impl FnMut(&Call) -> String) -> History {
+    let mut calls =
+        generate(Object::Register, (8, scale.each), false, &mut ChaCha8Rng::seed_from_u64(4));
     calls.retain(|call| call.end.is_some());
-    round(&mut calls, 50);
+    round(&mut calls, scale.tick);
     let mut lines = Vec::from_iter(calls.iter().map(|call| {
         let (process, start, end) = (call.process, call.start, call.end.unwrap());
         ((start, process), format!("{process} {} {start}..{end}\n", act(call)))
@@ -298,9 +336,9 @@ fn written_by(each: usize, mut act: impl FnMut(&Call) -> String) -> History {
     notation::history(&String::from_iter(lines.into_iter().map(|(_, line)| line)))
 }
 
-fn appends(each: usize) -> History {
+fn appends(scale: Scale) -> History {
     let mut strings = [const { String::new() }; KEYS];
-    written_by(each, |&Call { key, update, .. }| {
+    written_by(scale, |&Call { key, update, .. }| {
         let Some(value) = update else { return format!("get@k{key} -> \"{}\"", strings[key]) };
         let f = if value % 10 == 0 { "put" } else { "append" };
         if f == "put" {
@@ -311,9 +349,9 @@ fn appends(each: usize) -> History {
     })
 }
 
-fn transactions(each: usize) -> History {
+fn transactions(scale: Scale) -> History {
     let mut values = [const { None }; KEYS];
-    written_by(each, |&Call { key, update, .. }| {
+    written_by(scale, |&Call { key, update, .. }| {
         let read = values[1 - key].map_or("nil".to_owned(), |it: i64| it.to_string());
         let write = update.map(|value| format!("[w {key} {value}]")).unwrap_or_default();
         values[key] = update.or(values[key]);
@@ -322,9 +360,9 @@ fn transactions(each: usize) -> History {
 }
 
 /// The results have the store's `revision`, or the key's `version`.
-fn versioned(each: usize, field: &str) -> History {
+fn versioned(scale: Scale, field: &str) -> History {
     let mut versions = [0; KEYS];
-    written_by(each, |&Call { key, update, .. }| {
+    written_by(scale, |&Call { key, update, .. }| {
         versions[key] += u64::from(update.is_some());
         let revision = 1 + versions.iter().sum::<u64>();
         let number = if field == "revision" { revision } else { versions[key] };
@@ -336,9 +374,9 @@ fn versioned(each: usize, field: &str) -> History {
     })
 }
 
-fn stacked(each: usize) -> History {
+fn stacked(scale: Scale) -> History {
     let mut stack = Vec::new();
-    written_by(each, |call| match call.update {
+    written_by(scale, |call| match call.update {
         Some(value) => {
             stack.push(value);
             format!("push {value}")
@@ -347,9 +385,9 @@ fn stacked(each: usize) -> History {
     })
 }
 
-fn queued(each: usize) -> History {
+fn queued(scale: Scale) -> History {
     let mut queue = VecDeque::new();
-    written_by(each, |call| match call.update.filter(|_| queue.len() < 50) {
+    written_by(scale, |call| match call.update.filter(|_| queue.len() < 50) {
         Some(value) => {
             queue.push_back(value);
             format!("enqueue {value}")
@@ -361,9 +399,9 @@ fn queued(each: usize) -> History {
 }
 
 /// A list of 20 elements gives way to the next.
-fn listed(each: usize) -> History {
+fn listed(scale: Scale) -> History {
     let (mut key, mut elements) = (0, Vec::new());
-    written_by(each, |call| {
+    written_by(scale, |call| {
         if elements.len() == 20 {
             (key, elements) = (key + 1, Vec::new());
         }
@@ -375,18 +413,45 @@ fn listed(each: usize) -> History {
     })
 }
 
-fn counted(each: usize) -> History {
+fn counted(scale: Scale) -> History {
     let mut count = 0;
-    written_by(each, |call| {
+    written_by(scale, |call| {
         count += u64::from(call.update.is_some());
         if call.update.is_some() { "add 1".to_owned() } else { format!("read -> {count}") }
     })
 }
 
+/// While the lock is held, every acquire fails.
+fn locked(scale: Scale) -> History {
+    let mut holder = None;
+    let mut history = written_by(scale, |call| {
+        let text;
+        (holder, text) = match holder {
+            None => (Some(call.process), "acquire"),
+            Some(it) if it == call.process && call.update.is_some() => (None, "release"),
+            Some(_) => (holder, "acquire held"),
+        };
+        text.to_owned()
+    });
+    let refused = history.operations.iter_mut().filter(|it| it.input != Value::Nil);
+    refused.for_each(|it| (it.outcome, it.input) = (Outcome::Fail, Value::Nil));
+    history
+}
+
+/// Makes one in 1,000 updates indeterminate.
+fn with_timeouts(mut history: History) -> History {
+    let operations = history.operations.iter_mut();
+    let updates = operations.filter(|it| matches!(it.f.as_str(), "add" | "append" | "put"));
+    for (process, update) in (100..).zip(updates.skip(100).step_by(1_000)) {
+        (update.process, update.outcome, update.complete) = (process, Outcome::Info, None);
+    }
+    history
+}
+
 /// A poll asks for the last message.
-fn logged(each: usize) -> History {
+fn logged(scale: Scale) -> History {
     let mut length = 0;
-    written_by(each, |call| {
+    written_by(scale, |call| {
         let is_send = call.update.is_some() || length == 0;
         length += u64::from(is_send);
         let last = length - 1;
@@ -398,14 +463,14 @@ fn logged(each: usize) -> History {
 }
 
 /// Process 0 watches the others, which stop writing before it ends.
-fn watched(each: usize) -> History {
+fn watched(scale: Scale) -> History {
     let (mut revision, mut receives, mut pending) = (1, 0, String::new());
-    written_by(each, |call| {
+    written_by(scale, |call| {
         receives += usize::from(call.process == 0);
         match (call.process, receives) {
             (0, 1) => format!("watch@p 2 -> {revision}"),
             (0, _) => format!("receive@p -> [[events [{}]]]", std::mem::take(&mut pending)),
-            _ if receives + 2 >= each => "progress@p".to_owned(),
+            _ if receives + 2 >= scale.each => "progress@p".to_owned(),
             _ => {
                 revision += 1;
                 pending += &format!("[{revision} a {revision}]");
@@ -417,12 +482,12 @@ fn watched(each: usize) -> History {
 
 #[test]
 fn the_search_for_an_order_is_linear_for_models_that_depend_on_the_past() {
-    type Generator = fn(usize) -> History;
+    type Generator = fn(Scale) -> History;
     let models: [(&str, Generator); 9] = [
         ("append-string", appends),
         ("multi-register", transactions),
-        ("versioned-kv", |each| versioned(each, "version")),
-        ("versioned-kv", |each| versioned(each, "revision")),
+        ("versioned-kv", |scale| versioned(scale, "version")),
+        ("versioned-kv", |scale| versioned(scale, "revision")),
         ("watch", watched),
         ("stack", stacked),
         ("list-append", listed),
@@ -431,7 +496,7 @@ fn the_search_for_an_order_is_linear_for_models_that_depend_on_the_past() {
     ];
     for (model, history) in models {
         let [short, long] = [200, 1_000].map(|each| {
-            let (effort, validity) = effort(model, &history(each));
+            let (effort, validity) = effort(model, &history(Scale { each, tick: 50 }));
             assert_eq!(validity, Validity::Valid, "{model}");
             effort
         });
@@ -442,12 +507,23 @@ fn the_search_for_an_order_is_linear_for_models_that_depend_on_the_past() {
     }
 }
 
-/// Its conflicts are rare, but span several of the first windows.
+/// A conflict that no window repairs takes several checks of the whole history, which exceeds these bounds.
 #[test]
-fn a_long_queue_takes_few_checks_of_the_whole_history() {
-    let (effort, validity) = effort("fifo-queue", &queued(10_000));
-    assert_eq!(validity, Validity::Valid);
-    assert!((2..30).contains(&effort), "{effort} visits of each operation");
+fn the_windows_leave_few_conflicts_to_the_whole_history() {
+    let scale = |each, tick| Scale { each, tick };
+    for (model, history, most) in [
+        ("fifo-queue", queued(scale(10_000, 100)), 45),
+        ("list-append", listed(scale(1_000, 50)), 15),
+        ("counter", counted(scale(200, 100)), 300),
+        ("counter", with_timeouts(counted(scale(1_000, 50))), 100),
+        ("append-string", with_timeouts(appends(scale(1_000, 50))), 30),
+        ("mutex", locked(scale(3_000, 50)), 15),
+        ("semaphore", locked(scale(3_000, 50)), 15),
+    ] {
+        let (effort, validity) = effort(model, &history);
+        assert_eq!(validity, Validity::Valid, "{model}");
+        assert!((2..most).contains(&effort), "{model}: {effort} visits of each operation");
+    }
 }
 
 #[test]

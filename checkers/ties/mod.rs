@@ -18,6 +18,7 @@ mod layout;
 mod orders;
 mod past;
 mod ranks;
+mod updates;
 mod windows;
 
 use std::borrow::Cow;
@@ -66,13 +67,12 @@ pub(crate) fn decide(
         return unordered;
     }
     let budget = Budget::new(options.limits);
-    let presorted = ranks::presort(&ties).or_else(|| windows::presort(&ties, attempt, &budget));
-    let (ties, first) = match presorted {
+    let (ties, first) = match ranks::presort(&ties) {
         Some(sorted) => {
             let first = attempt(&sorted.in_recorded_order());
             (sorted, first)
         }
-        None => (ties, first),
+        None => windows::presort(&ties, attempt, &budget).unwrap_or((ties, first)),
     };
     let explained = |Proof { part, finding }| {
         let again = is_excerpt(&finding).then(|| check(&ties.apply(&part), options));

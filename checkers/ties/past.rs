@@ -5,8 +5,9 @@ use std::slice;
 
 use rustc_hash::FxHashMap;
 
+use super::updates::{Needed, Updates};
 use crate::availability::Class;
-use crate::history::{Function, History, Name, Operation, Outcome, Time, Value};
+use crate::history::{Function, History, Name, Operation, Outcome, Value};
 
 /// A key's updates are added only if they are at most so many times as many as the window has operations and elements.
 const MOST_UPDATES: usize = 4;
@@ -23,19 +24,11 @@ pub(super) struct Past<'h> {
     writers: FxHashMap<Version<'h>, Vec<usize>>,
     /// The same for the operations that add or remove each item of a queue or stack.
     moves: FxHashMap<Move<'h>, Vec<usize>>,
-    updates: FxHashMap<Key<'h>, Vec<Update>>,
+    /// See [`lock_partners`].
+    partners: FxHashMap<usize, usize>,
+    updates: FxHashMap<Key<'h>, Updates>,
     /// Whether a text that was read can be the result of several updates.
     has_appends: bool,
-}
-
-/// An update that has not failed. Its other fields cover the earlier updates of its key too.
-struct Update {
-    position: usize,
-    latest_end: Time,
-    /// The invocation of the latest `put`, which replaces the updates that had ended by then.
-    replaced_before: Time,
-    /// `None` unless all add a number.
-    sum: Option<i64>,
 }
 
 /// What a window needs beside its own operations.
@@ -51,7 +44,8 @@ impl<'h> Past<'h> {
         let operations = &history.operations[..];
         let (writers, moves, updates) = Default::default();
         let has_appends = operations.iter().any(|it| it.f.as_str() == "append");
-        let mut past = Past { operations, writers, moves, updates, has_appends };
+        let partners = lock_partners(operations);
+        let mut past = Past { operations, writers, moves, partners, updates, has_appends };
         for (position, operation) in operations.iter().enumerate() {
             let key = operation.key.as_ref();
             let written = operation.written().map(|value| (key, None, value));
@@ -62,8 +56,7 @@ impl<'h> Past<'h> {
                 past.moves.entry(moved).or_default().push(position);
             }
             if is_update(operation) && operation.outcome != Outcome::Fail {
-                let updates = past.updates.entry(key).or_default();
-                updates.push(Update::after(updates.last(), operation, position));
+                past.updates.entry(key).or_default().push(operation, position);
             }
         }
         past
@@ -77,22 +70,17 @@ impl<'h> Past<'h> {
         let mut context = Context::default();
         context.positions.extend(own.iter().flat_map(|it| self.writers_seen_by(*it)));
         context.positions.extend(own.iter().flat_map(|it| self.opposite_moves(*it)));
+        context.positions.extend(own.iter().filter_map(|it| self.partners.get(it)));
         for (key, size) in self.sizes(operations()) {
-            let all = self.updates.get(&key).map_or(&[][..], Vec::as_slice);
-            let begun =
-                &all[..all.partition_point(|it| self.operations[it.position].invoke <= end)];
-            let ended_before = |time: Time| begun.partition_point(|it| it.latest_end < time);
-            let last_settled = begun[..ended_before(start)].last();
-            let omitted = match size {
-                Some(_) => last_settled.map_or(0, |it| ended_before(it.replaced_before)),
-                None if begun.last().is_some_and(|it| it.sum.is_some()) => ended_before(start),
-                None => continue,
+            let Some(updates) = self.updates.get(&key) else { continue };
+            let limit = MOST_UPDATES * (own.len() + size.unwrap_or(0));
+            let needed = match size {
+                Some(_) => updates.since_last_put(&(start..=end), limit),
+                None => updates.during(&(start..=end), limit).filter(|it| it.omitted_sum.is_some()),
             };
-            if begun.len() - omitted <= MOST_UPDATES * (own.len() + size.unwrap_or(0)) {
-                context.positions.extend(begun[omitted..].iter().map(|it| it.position));
-                let sum = begun[..omitted].last().and_then(|it| it.sum);
-                context.omitted_sums.extend(sum.map(|sum| (key, sum)));
-            }
+            let Some(Needed { positions, omitted_sum }) = needed else { continue };
+            context.positions.extend(positions);
+            context.omitted_sums.extend(omitted_sum.map(|sum| (key, sum)));
         }
         context.positions.retain(|it| !own.contains(it));
         context
@@ -162,6 +150,25 @@ fn moved_by(operation: &Operation) -> Option<Move<'_>> {
     }
 }
 
+/// For the position of each acquire, that of its process's release, and the other way round. A lock's history stays
+/// valid without whole pairs.
+fn lock_partners(operations: &[Operation]) -> FxHashMap<usize, usize> {
+    let (mut partners, mut held) = (FxHashMap::default(), FxHashMap::<_, Vec<usize>>::default());
+    for (position, operation) in operations.iter().enumerate() {
+        let holder = (&operation.key, operation.process);
+        match operation.f.as_str() {
+            _ if operation.outcome == Outcome::Fail => {}
+            "acquire" => held.entry(holder).or_default().push(position),
+            "release" => {
+                let Some(acquire) = held.get_mut(&holder).and_then(Vec::pop) else { continue };
+                partners.extend([(acquire, position), (position, acquire)]);
+            }
+            _ => {}
+        }
+    }
+    partners
+}
+
 /// Whether the operation adds to a state. A transaction or a compare-and-set is found by the version that it writes.
 fn is_update(operation: &Operation) -> bool {
     let is_write = Class::of(&operation.f) == Some(Class::Write);
@@ -192,25 +199,6 @@ fn access(step: &Value, kind: StepKind) -> Option<(&Value, &Value)> {
     let Value::List(parts) = step else { return None };
     let [Value::Text(f), register, value] = &parts[..] else { return None };
     kind.contains(&f.as_str()).then_some((register, value))
-}
-
-impl Update {
-    fn after(previous: Option<&Update>, operation: &Operation, position: usize) -> Update {
-        let end =
-            operation.complete.filter(|_| operation.outcome == Outcome::Ok).unwrap_or(Time::MAX);
-        let sum = match (operation.f.as_str(), &operation.input) {
-            ("add", Value::Int(amount)) => {
-                previous.map_or(Some(0), |it| it.sum).and_then(|it| it.checked_add(*amount))
-            }
-            _ => None,
-        };
-        let replaced_before = match operation.f.as_str() {
-            "put" => operation.invoke,
-            _ => previous.map_or(Time(0), |it| it.replaced_before),
-        };
-        let latest_end = previous.map_or(end, |it| it.latest_end.max(end));
-        Update { position, latest_end, replaced_before, sum }
-    }
 }
 
 impl Context<'_> {

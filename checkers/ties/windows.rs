@@ -4,9 +4,7 @@
 //! as in a long queue, is repaired by a further pass with longer ones. The search on the whole history verifies the
 //! last guess, and has few ties left to repair.
 
-use std::cell::LazyCell;
 use std::collections::BTreeSet;
-use std::iter::successors;
 use std::ops::Range;
 
 use super::layout::{Ties, Transition};
@@ -33,29 +31,29 @@ const MOST_FAILURES: usize = 8;
 
 type Check<'c> = &'c dyn Fn(&History) -> Finding;
 
-/// The ties in a better order. `None` if the history is short.
+/// The ties in a better order, and the finding of that order. `None` if the history is short.
 pub(super) fn presort<'h>(
     ties: &Ties<'h>,
     check: Check<'_>,
     budget: &Budget<'_>,
-) -> Option<Ties<'h>> {
+) -> Option<(Ties<'h>, Finding)> {
     let (history, total) = (ties.history, ties.transitions.len());
-    let shortest = OVERLAP.0.max(OVERLAP.1 * total.div_ceil(ties.ranges.len()));
-    let overlaps = successors(Some(shortest), |it| Some(it * GROWTH));
-    let (past, mut sorted) = (LazyCell::new(|| Past::of(history)), None);
-    for overlap in overlaps.take_while(|it| FEWEST_WINDOWS * LENGTH * it <= total) {
-        let current: &Ties<'_> = sorted.as_ref().unwrap_or(ties);
-        if sorted.is_some() && !check(&current.in_recorded_order()).validity.is_invalid() {
-            break;
-        }
-        let mut transitions = current.transitions.clone();
-        let is_complete = sort_windows(ties, &mut transitions, overlap, &past, check, budget);
-        sorted = Some(Ties::new(history, transitions));
-        if !is_complete {
-            break;
-        }
+    let fits = |overlap: usize| FEWEST_WINDOWS * LENGTH * overlap <= total;
+    let mut overlap = OVERLAP.0.max(OVERLAP.1 * total.div_ceil(ties.ranges.len()));
+    if !fits(overlap) {
+        return None;
     }
-    sorted
+    let (past, mut transitions) = (Past::of(history), ties.transitions.clone());
+    loop {
+        let is_complete = sort_windows(ties, &mut transitions, overlap, &past, check, budget);
+        let sorted = Ties::new(history, transitions);
+        let finding = check(&sorted.in_recorded_order());
+        overlap *= GROWTH;
+        if !(finding.validity.is_invalid() && is_complete && fits(overlap)) {
+            return Some((sorted, finding));
+        }
+        transitions = sorted.transitions;
+    }
 }
 
 /// Sorts `transitions`, which are those of `ties` in some order. Returns false if it gives up before the last window.
