@@ -124,7 +124,7 @@ pub(crate) enum CommandArgs {
     Report(ReportArgs),
     /// Find the cause of a failed run by repeating it with one change at a time
     ///
-    /// It tries the default settings, the built-in client, the recipe's remedy and fewer faults, and stores
+    /// It tries the default settings, the built-in client, the target's fix and fewer faults, and stores
     /// the results with the run. It then prints the run's summary, and exits as `report` does.
     Explain(super::commands::explain::ExplainArgs),
     /// Turn a failed run into a portable directory for a bug report

@@ -21,7 +21,7 @@ use crate::{
 
 pub const ADMIN: Fault = Fault {
     name: "admin",
-    about: "runs an operation from the recipe's `admin` section: `transfer-leader`, `snapshot`, \
+    about: "runs an operation from the target's `admin` section: `transfer-leader`, `snapshot`, \
             `compact`, `defragment` or any other that it defines",
     example: "transfer-leader",
     done: "under an admin operation",

@@ -18,7 +18,7 @@ use crate::{
 pub const RUN: Fault = Fault {
     name: "run",
     about: "runs a shell command on the node, and the `undo` command when the fault ends; both can use \
-            the recipe's placeholders",
+            the target's placeholders",
     example: "{ command: \"touch {data}/full\", undo: \"rm {data}/full\", node: one }",
     done: "under a custom fault",
     options: &[(COMMAND, "\"touch {data}/full\""), (UNDO, "\"rm {data}/full\"")],
@@ -32,7 +32,7 @@ pub const RUN: Fault = Fault {
 pub const COMMAND: &str = "command";
 pub const UNDO: &str = "undo";
 
-/// The commands with the recipe's placeholders filled in, by option and node. Those without such
+/// The commands with the target's placeholders filled in, by option and node. Those without such
 /// placeholders are left out.
 pub type Commands = BTreeMap<String, BTreeMap<Name, String>>;
 

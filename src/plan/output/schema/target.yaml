@@ -37,11 +37,11 @@ recipe when services:
   nodes: Number of nodes, or "{NAME}" for the value of a setting.
   extends: A built-in target or a target file that this file changes. {inherited} in a command or file is the inherited text.
   programs: With `extends`, programs to run in place of those in the inherited `needs`, each as a name or a path.
-  flags: Further arguments of the server, as a list or a string. Appended to `start`, unless the recipe has {flags}.
+  flags: Further arguments of the server, as a list or a string. Appended to `start`, unless the target uses {flags}.
   setup: Shell command run once outside the nodes, before any starts. It can leave files in {shared}.
   after-start: Shell command run on each node after its first start, and retried until it succeeds.
   config: "The server's own options by the vendor's names, the path or the text of its configuration file, or a list of these. A key that names a node or a service of `options` holds the options of that."
-  options: How each server of the recipe takes options, so that `config` works.
+  options: How each server of the target takes options, so that `config` works.
   hunt: Stress settings that `splitbrain hunt` draws, and faults that it leaves out.
   services: Different kinds of node by name, in place of `nodes` and `start`. `driver` is then optional.
   compose: >-
@@ -110,11 +110,11 @@ versions:
   maven: The Maven artifact of the server, as GROUP:ARTIFACT.
   pypi: The PyPI package of the server.
   with: Further packages, in which {version} is the server's. For Go, the main package.
-  supported: The versions that the recipe can run, such as `7.0.0..`. The lower bound must be a complete version.
+  supported: The versions that the target can run, such as `7.0.0..`. The lower bound must be a complete version.
   replaces: Further entries of `needs` that a build makes unnecessary.
   upgrades: The supported rolling upgrades besides patch releases, from one range of versions to another.
   reported: "Shell command that prints the version of a node's running server. Default: the driver asks."
-  when: Changes to the recipe for some versions, merged as with `extends`.
+  when: Changes to the target for some versions, merged as with `extends`.
 
 lists:
   each: The text for one node, with placeholders such as {node}, {index} and {ip}.
@@ -135,7 +135,7 @@ ready:
 members:
   remove: Shell command that removes {node}. It runs on another node, whose address is {at}.
   add: Shell command that adds {node} before it starts. It runs on another node, whose address is {at}.
-  start: Replaces `start` for the new member's first start. {start} is the recipe's own, {added} the output of `add`.
+  start: Replaces `start` for the new member's first start. {start} is the usual command, {added} the output of `add`.
 
 admin:
   command: Shell command that waits for the operation, and exits with 0 only if it succeeded.
@@ -201,7 +201,7 @@ remedies:
   behaviour: What the vendor documents, as a sentence without its full stop.
   source: Where the vendor documents it.
   keeps: For anomalies, the isolation level that the vendor promises despite them. If a run violates it, the entry does not apply.
-  setting: The setting that changes it, or `@version` for a bug that another release fixes. Omit it if the recipe has none.
+  setting: The setting that changes it, or `@version` for a bug that another release fixes. Omit it if the target has none.
   option: In place of `setting`, an option of the server that `--config` changes. It must be in `record`, or in `vendor` of `options`.
   from: The values of the setting that allow the behaviour. `unset` stands for a setting of the clients without a value.
   to: The value to propose.
@@ -273,22 +273,22 @@ options:
   under: The path of the options in a nested file.
   apply: A shell command that sets an option at run time. The name and the value are appended.
   names: The only options that the service has. `config` sends these to it without naming it.
-  reserved: The options that stay the recipe's. `*` stands for any text.
+  reserved: The options that `config` cannot change. `*` stands for any text.
   overridden: Reserved options, each with the setting by which clients override it.
   hints: Reserved options, each with the advice that its error gives.
   repeatable: The options that may occur on several lines.
   cluster-wide: "Whether the cluster stores one value of each option for all nodes. Default: false."
-  aliases: Other names of options, each with the name that the recipe uses.
-  excludes: NAME=VALUE pairs, each with an option of the recipe that the server rejects in combination with it.
+  aliases: Other names of options, each with the name that the target uses.
+  excludes: NAME=VALUE pairs, each with an option of the target that the server rejects in combination with it.
   outside: The names by which a whole file differs from the part at `under`.
   variables: The prefix of the environment variables that the server reads in place of flags.
   nanoseconds: The flags whose durations are numbers of nanoseconds in a YAML file.
   standbys: The options whose values list standbys by name.
   memory: The options that size the server's memory, each with the unit of a plain number.
   settings: Options, each with the setting that controls it.
-  sets: The values that the recipe gives to options outside `file` and `start`.
-  vendor: The vendor's defaults of the options that the recipe sets.
-  timers: The vendor's defaults of the timers that the recipe shortens. `--set timers=vendor` restores them.
+  sets: The values that the target gives to options outside `file` and `start`.
+  vendor: The vendor's defaults of the options that the target sets.
+  timers: The vendor's defaults of the timers that the target shortens. `--set timers=vendor` restores them.
   assumes: The other timers on which `failover-allowance` depends, with the values that it assumes.
   read-back: A shell command that prints the running server's options as JSON or NAME=VALUE lines.
   unknown: "What happens to an option that the server does not know. Default: rejected."

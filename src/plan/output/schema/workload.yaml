@@ -244,7 +244,7 @@ link:
   to: Affects only packets to these nodes, or to `clients`.
 
 kill stop restart pause stutter:
-  process: "Affects only this process of the node: `server`, or a name under `beside` in the recipe."
+  process: "Affects only this process of the node: `server`, or a name under `beside` in the target."
 
 kill stop restart power-cut:
   wipe: Deletes the node's data directory while it is down.
@@ -299,9 +299,9 @@ name:
   answers: "What the name resolves to: `nothing`, or another node."
 
 run:
-  command: Shell command run on the node, for at most 30 s. It can use the recipe's placeholders.
+  command: Shell command run on the node, for at most 30 s. It can use the target's placeholders.
   undo: Shell command run when the fault ends, or `"true"` if there is nothing to undo.
 
 admin:
-  operation: The name of an operation in the recipe's `admin` section.
+  operation: The name of an operation in the target's `admin` section.
   to: The next leader, for `transfer-leader`.
