@@ -110,9 +110,11 @@ def counter(source: Source, returns_sum: bool = False) -> Iterator[Call]:
 def lock(source: Source) -> Iterator[Call]:
     holder = None
     while True:
-        if holder == source.client and source.chance(0.5):
-            holder = None
-            yield Call("release")
+        if holder == source.client:
+            # After a failed release, other events can lie between the acquire and the release.
+            is_released = source.chance(0.5)
+            holder = None if is_released else holder
+            yield Call("release", is_ok=is_released)
         elif holder is None:
             holder = source.client
             yield Call("acquire")
