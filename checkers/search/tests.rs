@@ -1,9 +1,12 @@
 //! What a search says, in a few histories small enough to be checked by hand.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
+
 use super::{by_key, check_history};
 use crate::checker::{Checker, Options, Scope};
 use crate::finding::Validity;
 use crate::history::Value;
+use crate::limits::Limits;
 use crate::model;
 use crate::notation;
 use crate::registry;
@@ -164,6 +167,23 @@ fn a_sentence_can_be_checked_by_hand() {
          acquire by process 2 completed, the object was held by process 1, which rules that \
          operation out. No other operation had begun."
     );
+}
+
+/// Otherwise it takes quadratic time, which is many minutes for this history.
+#[test]
+fn the_minimisation_of_a_counterexample_ends_at_the_time_limit() {
+    let pair = |it: u64| format!("1 acquire {it}0..{it}1 \n 1 release {it}2..{it}3 \n");
+    let valid = String::from_iter((1..30_000).map(pair));
+    let looks = AtomicUsize::new(0);
+    let check = |lines: &str, most_looks: usize| {
+        let is_over = || looks.fetch_add(1, Ordering::Relaxed) > most_looks;
+        let limits = Limits { is_over: Some(&is_over), ..Limits::default() };
+        by_search("mutex").run(&notation::history(lines), &Options { limits, ..Options::default() })
+    };
+    assert!(check(&valid, usize::MAX).validity.is_valid());
+    let looks_of_search = looks.swap(0, Ordering::Relaxed);
+    let finding = check(&format!("{valid} 1 release 400000..400001"), looks_of_search);
+    assert!(!finding.validity.witness().unwrap().is_minimal());
 }
 
 #[test]

@@ -249,8 +249,8 @@ impl<M: Model> Questions<'_, M> {
 
     /// Whether these refute, all others forgotten; not, if it takes too long to know.
     fn is_refuted(&mut self, kept: &[u32]) -> bool {
-        // Even a question without steps takes linear time, and the minimisation would ask one for each candidate.
-        let has_steps = self.left.1 > 0;
+        // Even a question without steps or time takes linear time, and the minimisation would ask one for each candidate.
+        let has_steps = self.left.1 > 0 && !self.options.limits.is_over();
         let ending = if has_steps { self.ask(kept).1.ending } else { Ending::Spent(Spent::Steps) };
         let is_refuted = ending == Ending::Stuck;
         if is_refuted && kept.len() < self.smallest.len() {
