@@ -1,6 +1,7 @@
 //! The process that serves a disk.
 
 use std::collections::HashMap;
+use std::mem::ManuallyDrop;
 use std::path::Path;
 use std::sync::mpsc;
 use std::{fs, io, thread};
@@ -33,7 +34,8 @@ pub fn serve_disk(folder: &Path, behind: &Path) -> io::Result<()> {
         )));
     });
     match disk {
-        Ok(disk) => serve(&disk),
+        // A failed run still needs the backing files, so they stay mounted until the sandbox ends.
+        Ok(disk) => serve(&ManuallyDrop::new(disk)),
         Err(error) => requests().try_for_each(|request| {
             respond(request?.0, Err(format!("cannot mount the simulated disk: {error}")));
             Ok(())
