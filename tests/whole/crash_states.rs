@@ -76,6 +76,28 @@ fn a_file_that_is_never_synced_is_named_whatever_the_outcome() {
 }
 
 #[test]
+fn the_files_of_a_disk_outlast_its_server() {
+    let scene = Scene::new();
+    let script = r#"mkdir disk behind && "$0" disk disk behind && test -d behind/data"#;
+    let mut command = Command::new("unshare");
+    command
+        .args(["--map-root-user", "--mount", "sh", "-c", script])
+        .arg(splitbrain().get_program());
+    let output = command.current_dir(scene.path()).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+}
+
+#[test]
+fn the_recover_command_precedes_each_start_on_a_state() {
+    let scene = Scene::new();
+    let target = fs::read_to_string(WALKV).unwrap() + "recover: rmdir {shared}/started\n";
+    let target = target.replace("exec python3", "mkdir {shared}/started && exec python3");
+    let target = target.replace("{target-dir}/", &WALKV.replace("cluster.yaml", ""));
+    let run = search(&scene, &scene.file("target.yaml", &target), "1s", &[]);
+    assert_eq!((run.exit, &*run.finding("crash-states")), (0, "valid"), "{}", run.story());
+}
+
+#[test]
 fn a_correct_cluster_recovers_from_the_states_of_its_crash_points() {
     let scene = Scene::new();
     let run = search(&scene, "reference", "3s", &["--set", "mode=majority"]);

@@ -28,7 +28,11 @@ impl<'a> Nodes<'a> {
         Nodes { session, servers: session.servers(), names, disks }
     }
 
+    /// All servers are down, so the target's `recover` comes first.
     pub async fn start(&self) -> io::Result<()> {
+        if let Some((_, first)) = self.servers.first() {
+            first.recover().await?;
+        }
         try_join_all(self.servers.iter().map(|(_, server)| server.start())).await.map(drop)
     }
 

@@ -3,6 +3,7 @@
 //! A state belongs to the gap between two calls of one node. Its instant is the end of that gap, because by then the
 //! most writes were acknowledged. Times are on `CLOCK_MONOTONIC`.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
@@ -58,6 +59,8 @@ pub struct Gap {
     /// Since that call failed.
     since_failure: Option<Duration>,
     is_suspicious: bool,
+    /// Its length, if it has an acknowledgement and ends with a sync.
+    acknowledged_wait: Option<Duration>,
     /// The states of gaps with a lower one are tested sooner.
     rank: usize,
     seed: u64,
@@ -132,7 +135,10 @@ impl Sampler {
         for gaps in &mut kinds {
             gaps.shuffle(random);
             // A compaction soon replaces what a failed call has damaged.
-            gaps.sort_by_key(|it| (it.since_failure, !it.is_suspicious));
+            // In a short wait for a sync, the acknowledgement is often that of the previous commit.
+            gaps.sort_by_key(|it| {
+                (it.since_failure, !it.is_suspicious, Reverse(it.acknowledged_wait))
+            });
         }
         // A server may refuse a state after a failed call, so that another one has to cover the point.
         kinds.sort_by_key(|gaps| (gaps[0].kind.failure.is_some(), !gaps[0].is_suspicious));
@@ -158,6 +164,7 @@ fn gaps_of_node(
     during: &Range<Duration>,
 ) -> Vec<Gap> {
     let calls = &calls[..calls.partition_point(|it| it.time < during.end)];
+    let acknowledged_by = |time: Duration| acknowledgements.partition_point(|it| *it <= time);
     let (mut gaps, mut last_writes, mut failed) = (Vec::new(), BTreeMap::new(), None);
     for (position, last) in calls.iter().enumerate() {
         if last.has_failed {
@@ -178,9 +185,24 @@ fn gaps_of_node(
             failure: failed.map(|it| it.call),
         };
         let since_failure = failed.map(|it| last.time - it.time);
-        let is_suspicious = failed.is_some() || is_suspicious(last, time, acknowledgements);
+        let has_acknowledgement = acknowledged_by(last.time) < acknowledged_by(time);
+        let awaits_sync = next.is_some_and(|it| it.call == Call::Fsync);
+        let acknowledged_wait = (has_acknowledgement && awaits_sync).then(|| time - last.time);
+        let is_suspicious = failed.is_some()
+            || acknowledged_wait.is_some()
+            || leaves_data_unsynced(last, time, has_acknowledgement);
         let (rank, seed, file_system) = Default::default();
-        gaps.push(Gap { node, time, kind, since_failure, is_suspicious, rank, seed, file_system });
+        gaps.push(Gap {
+            node,
+            time,
+            kind,
+            since_failure,
+            is_suspicious,
+            acknowledged_wait,
+            rank,
+            seed,
+            file_system,
+        });
     }
     gaps
 }
@@ -189,10 +211,8 @@ fn point(call: &RecordedCall, at: At) -> Point {
     Point { file: call.pattern.clone(), call: call.call, at }
 }
 
-/// A rename before its file's sync, a write that is never synced, or an acknowledgement before a sync.
-fn is_suspicious(last: &RecordedCall, time: Duration, acknowledgements: &[Duration]) -> bool {
-    let acknowledged_by = |time: Duration| acknowledgements.partition_point(|it| *it <= time);
-    let has_acknowledgement = acknowledged_by(last.time) < acknowledged_by(time);
+/// A rename before its file's sync, a write that is never synced, or an acknowledgement before that sync.
+fn leaves_data_unsynced(last: &RecordedCall, time: Duration, has_acknowledgement: bool) -> bool {
     !last.is_synced_at(time)
         && (last.call == Call::Rename || last.synced.is_none() || has_acknowledgement)
 }

@@ -52,6 +52,18 @@ fn a_rename_before_its_sync_comes_first() {
 }
 
 #[test]
+fn the_slowest_sync_with_an_acknowledgement_comes_first() {
+    let mut calls = calls(&vec!["write log; fsync log; rename log; fsync ."; 50].join("; "));
+    let slow = 4 * 30 + 3;
+    calls[slow..].iter_mut().for_each(|it| it.time += Duration::from_secs(10));
+    let renames = calls.iter().filter(|it| it.call == Call::Rename);
+    let acknowledgements = Vec::from_iter(renames.map(|it| it.time + Duration::from_millis(1)));
+    let end = calls[slow].time - Duration::from_nanos(1);
+    let gaps = Sampler::new(0, None).gaps(&[calls], &acknowledgements, &ALWAYS);
+    assert_eq!(states_of(&gaps, &all_distinct(&gaps, 1))[0].crash.time, end);
+}
+
+#[test]
 fn equal_states_are_tested_once_at_the_latest_instant() {
     let gaps = gaps_of(&[calls("write log; fsync log; unlink log")]);
     let [state] = &states_of(&gaps, &[vec![7; crashes(&gaps).len()]])[..] else {
