@@ -123,6 +123,11 @@ pub(super) fn is_loss(result: &CheckResult) -> bool {
     result.shows_loss() || matches!(result.role(), Role::Durability | Role::Retention)
 }
 
+/// Whether a process failed. A crash state that lost a write is a failure of the data.
+pub(super) fn is_of_process(result: &CheckResult) -> bool {
+    result.role().is_of_process() && result.crash_state.as_ref().is_none_or(|it| it.write.is_none())
+}
+
 fn of_command(run: &RunData) -> Option<Fact> {
     let ended = run.diagnosis.command.as_ref()?.ended()?;
     let first_fault = run.cluster.first_fault();

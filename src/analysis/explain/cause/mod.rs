@@ -122,7 +122,7 @@ impl<'r> Case<'r> {
             Predicted::RepeatedIncrements => is_repeated,
         };
         // No setting of the recipes explains the failure of a process, or an increment that was applied twice.
-        let may_be_documented = !is_repeated && result.is_none_or(|it| !it.role().is_of_process());
+        let may_be_documented = !is_repeated && !result.is_some_and(facts::is_of_process);
         let experiments = run.experiments().filter(|it| it.symptom == reason.name);
         Some(Case {
             run,

@@ -1,6 +1,7 @@
 use serde_json::json;
 use splitbrain_checkers::history::{Name, Time};
 use splitbrain_faults::FaultRecord;
+use splitbrain_spec::config::remedy::Remedy;
 use splitbrain_spec::control::{ChangedSetting, Observation, Trial};
 use splitbrain_spec::{Clients, Control};
 use splitbrain_store::client::{ClientExit, Stuck};
@@ -12,6 +13,8 @@ use super::*;
 use crate::explain::violations;
 use crate::judge::checks::CheckDef;
 use crate::judge::checks::client::{CLIENT_CRASH_FREE, CLIENT_RECOVERS};
+use crate::judge::checks::crash_states::CRASH_STATES;
+use crate::judge::checks::crash_states::tests::lost_write;
 use crate::judge::outcome::Party;
 use crate::synthetic;
 
@@ -186,6 +189,18 @@ fn a_command_is_the_test_itself_if_it_needs_no_fault_to_fail() {
     own_store.plan.request.target = "store.yaml".into();
     assert_eq!(party(&explained(own_store, &[], |_| false)), Party::Undetermined);
     assert_eq!(party(&explained(run, &[], needs_fault)), Party::Undetermined);
+}
+
+#[test]
+fn a_documented_loss_explains_a_crash_state_only_if_that_lost_a_write() {
+    let mut run = failing(stale_reads(), &CRASH_STATES);
+    run.diagnosis.remedy = Some(Match::of(Remedy::default()));
+    let mut state = lost_write(false);
+    run.findings[0].crash_state = Some(state.clone().into());
+    assert_eq!(party(&run), Party::Setting);
+    state.write = None;
+    run.findings[0].crash_state = Some(state.into());
+    assert_eq!(party(&run), Party::Store);
 }
 
 #[test]

@@ -140,9 +140,7 @@ fn fact_clause(fact: &Fact) -> String {
         Fact::NoRecovery => {
             "the cluster did not serve again, although no fault was in effect".into()
         }
-        Fact::CrashState => {
-            "it does not recover from files that a crash or a power cut can leave".into()
-        }
+        Fact::CrashState => "it fails on files that a crash or a power cut can leave".into(),
         Fact::WritesWithoutServer { count } => {
             let writes = text::count(*count, "write", "writes");
             format!("{writes} succeeded while no server that accepts writes was running")

@@ -34,7 +34,7 @@ fn run(def: &'static CheckDef, context: &Context<'_>) -> Option<CheckResult> {
         return None;
     }
     let Some(search) = &recorded.crash_search else {
-        let why = "no state was tested, because the run did not end with a healthy cluster";
+        let why = "no state was tested, because the run had failed or a node was unhealthy";
         return Some(CheckResult::unknown(def, Cause::UnhealthyNode.doubt(why)));
     };
     // Such files keep their newest contents in every state, which can hide a failure or cause one.

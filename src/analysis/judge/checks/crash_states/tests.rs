@@ -98,7 +98,8 @@ fn a_loss_names_the_call_and_says_whether_the_value_was_synced() {
     assert_eq!(
         lost(write("log", true), None),
         "an acknowledged write was lost after a crash at n1's rename of tmp to snap. After the restart, n1 \
-         returned nil for key k instead of 3. That value had been synced to log"
+         returned nil for key k instead of 3. The calls during that write had all been \
+         synced, the last to log"
     );
     assert!(lost(None, write("log", false)).ends_with("log, and had not synced it"));
     assert!(lost(write("db", true), write("log", false)).ends_with("one to log had not"));

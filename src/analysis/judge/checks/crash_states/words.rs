@@ -76,7 +76,9 @@ pub fn symptom(symptom: &Symptom) -> String {
 pub fn durability(write: &LostWrite) -> String {
     match (&write.synced, &write.unsynced) {
         (None, None) => "No write call stored that value before it was acknowledged".into(),
-        (Some(call), None) => format!("That value had been synced to {}", path(call)),
+        (Some(call), None) => {
+            format!("The calls during that write had all been synced, the last to {}", path(call))
+        }
         (Some(synced), Some(unsynced)) if !unsynced.has_failed => {
             let (synced, unsynced) = (path(synced), path(unsynced));
             format!(
