@@ -26,6 +26,7 @@ use splitbrain_support::text::{self, direction};
 use super::coverage::Coverage;
 use super::record::{Asked, Part, Record, Shown, found};
 use super::table;
+use crate::rate::Rate;
 
 pub const PAGE: &str = "hunt.html";
 /// The name of the JUnit case and of the reason that stand for the whole hunt.
@@ -281,7 +282,9 @@ impl<'a> Finding<'a> {
 
     /// The file is a shortened copy of the run that found it. Only a second failure shows that it fails too.
     fn replays_run(&self) -> bool {
-        self.run.is_some() && self.shown.rate.failed == 1
+        let Rate { failed, runs } = self.shown.rate;
+        // A case that failed every run of the shrinking has no rate yet.
+        self.run.is_some() && runs > 0 && failed <= 1
     }
 
     /// The directory of the run with its smallest case.
