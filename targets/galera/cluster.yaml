@@ -90,6 +90,7 @@ start: >
   set -- --wsrep-new-cluster --init-file={data}/first.sql;
   elif rm {data}/goes-first 2> /dev/null; then
   sed -i 's/^safe_to_bootstrap: 0/safe_to_bootstrap: 1/' {data}/mysql/grastate.dat;
+  sync {data}/mysql/grastate.dat {data}/mysql;
   set -- --wsrep-new-cluster;
   fi && exec unshare --user --map-user=1000 --map-group=1000
   $server --defaults-file={data}/my.cnf $provider "$@"

@@ -43,8 +43,6 @@ matrix:
   - { set: { read: local }, promises: repeatable-read, called: REPEATABLE READ }
 needs:
   - { program: /usr/sbin/mariadbd, debian: mariadb-server }
-lists:
-  addresses: { each: "{ip}", join: " " }
 sysctl:
   # With few retransmissions, a partitioned connection fails and is reopened right after the heal.
   net.ipv4.tcp_retries2: 4
@@ -92,7 +90,7 @@ files:
     SET GLOBAL rpl_semi_sync_master_enabled = ('{replication}' <> 'async' OR @@rpl_semi_sync_master_enabled);
   replica.sql: |
     SET GLOBAL read_only = ON;
-    CHANGE MASTER TO MASTER_HOST = 'PRIMARY', MASTER_USER = 'replica', MASTER_PASSWORD = 'replica', MASTER_CONNECT_RETRY = 1, MASTER_USE_GTID = slave_pos;
+    CHANGE MASTER TO MASTER_HOST = '{first-ip}', MASTER_USER = 'replica', MASTER_PASSWORD = 'replica', MASTER_CONNECT_RETRY = 1, MASTER_USE_GTID = slave_pos;
     START SLAVE;
 # A copy of the server runs, because an AppArmor profile for /usr/sbin/mariadbd denies access to the node's
 # directory. MYSQLD_BOOTSTRAP selects it for mariadb-install-db.
@@ -100,8 +98,7 @@ start: >
   server={data}/../bin/{node}/mariadbd; export MYSQLD_BOOTSTRAP=$server;
   install -D /usr/sbin/mariadbd $server &&
   mariadb-install-db --defaults-file={data}/my.cnf --skip-test-db > install.log &&
-  set -- {addresses} && sed -i "s/PRIMARY/$1/" {data}/replica.sql &&
-  if [ {ip} = $1 ]; then role=primary; else role=replica; fi &&
+  if [ {ip} = {first-ip} ]; then role=primary; else role=replica; fi &&
   exec $server --defaults-file={data}/my.cnf --init-file={data}/$role.sql
 options:
   mariadb:

@@ -18,9 +18,10 @@ when:
   - { setting: { timers: vendor }, sysctl: {}, failover-allowance: 45s }
   - { setting: { observers: "2" }, requires: { n: 4 to 9 } }
   - setting: { observers: ["1", "2"] }
+    # The file is edited once and synced, because a power cut could otherwise leave it empty.
     start: >
-      for id in $(seq $(({nodes} - {observers} + 1)) {nodes});
-      do sed -i "/^server.$id=.*:3888$/s/$/:observer/" {data}/zoo.cfg; done;
+      grep -q ':observer$' {data}/zoo.cfg || for id in $(seq $(({nodes} - {observers} + 1)) {nodes});
+      do sed -i "/^server.$id=.*:3888$/s/$/:observer/" {data}/zoo.cfg && sync {data}/zoo.cfg {data}; done;
       {inherited}
 claim:
   verdict: CP
