@@ -120,6 +120,7 @@ pub const OTHERS: &[(&str, &str)] = &[
     ("findings/redis-mixed-versions", include_str!("findings/redis-mixed-versions.yaml")),
     ("findings/sentinel-manual-failover", include_str!("findings/sentinel-manual-failover.yaml")),
     ("findings/redis-aof-zeros", include_str!("findings/redis-aof-zeros.yaml")),
+    ("findings/cassandra-commitlog", include_str!("findings/cassandra-commitlog.yaml")),
     ("findings/zookeeper-empty-log", include_str!("findings/zookeeper-empty-log.yaml")),
     ("findings/zookeeper-log-gap", include_str!("findings/zookeeper-log-gap.yaml")),
     ("findings/zookeeper-full-disk", include_str!("findings/zookeeper-full-disk.yaml")),

@@ -21,6 +21,7 @@ settings:
   gc-grace: [864000, 5, 0 to 8640000]  # gc_grace_seconds of the registers: how long tombstones are kept
   columns: ["1", "2"]                # 2: each write sets two columns to the same value
   times: [microseconds, milliseconds]     # precision of client timestamps; the latest wins
+  ignore-replay-errors: ["false", "true"]  # true: a node starts although it cannot read a commit log
   timers: [short, vendor]        # vendor: the default timeouts of the server and of TCP
 when:
   - { setting: { hints: "false" }, diverges: true, repair-time: 0s }
@@ -160,6 +161,7 @@ files:
     -Dcassandra.consistent.rangemovement=false
     -Dcassandra.superuser_setup_delay_ms=0
     -Dcassandra.available_processors=2
+    -Dcassandra.commitlog.ignorereplayerrors={ignore-replay-errors}
     -Dcassandra.config=file://{data}/cassandra.yaml
     -Dcassandra.storagedir={data}
     -Dcassandra.logdir={data}

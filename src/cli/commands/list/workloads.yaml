@@ -108,6 +108,7 @@ published bugs and documented hazards (`--control` runs what passes):
   findings/sentinel-manual-failover: a forced failover loses writes
   findings/unclean-election: Kafka elects a lagging replica
   findings/redis-aof-zeros: zeros in the AOF stop a node
+  findings/cassandra-commitlog: an empty commit log stops a node
   findings/zookeeper-empty-log: an empty log keeps a node from starting
   findings/zookeeper-log-gap: a new leader passes on a gap in its log
   findings/patroni-priority: standbys defer to a demoted leader
