@@ -152,6 +152,7 @@ impl Running {
         let counts = [("nodes", count), ("followers", count - 1), ("majority", count / 2 + 1)];
         values.extend(counts.map(|(name, count)| (name.to_string(), count.to_string())));
         values.insert("flags".to_string(), String::new());
+        values.insert("first-ip".to_string(), self.cluster.nodes[0].ip.to_string());
         for (name, list) in recipe["lists"].as_object().into_iter().flatten() {
             let each = list["each"].as_str().unwrap();
             let listed = self.cluster.nodes.iter().skip((list["except"] == "first").into());
