@@ -512,6 +512,7 @@ fn the_search_for_an_order_is_linear_for_models_that_depend_on_the_past() {
 fn the_windows_leave_few_conflicts_to_the_whole_history() {
     let scale = |each, tick| Scale { each, tick };
     for (model, history, most) in [
+        ("fifo-queue", queued(scale(10_000, 50)), 30),
         ("fifo-queue", queued(scale(10_000, 100)), 45),
         ("list-append", listed(scale(1_000, 50)), 15),
         ("counter", counted(scale(200, 100)), 300),
